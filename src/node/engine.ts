@@ -72,7 +72,7 @@ class WithOptions {
   }
 }
 
-/** Each part receives the engine as its `parts`. A part's constructor may use only earlier parts. */
+/** Each part receives the engine as its `deps`. A part's constructor may use only earlier parts. */
 export class Engine extends WithOptions {
   #isClosed = false;
   readonly dispatcher: Dispatcher = new Dispatcher(this);

@@ -1,6 +1,6 @@
 // Combines all writes of one turn of the event loop into one transaction. They resolve when it is on the
 // disk. The flush does not block the event loop: SQLite's own flush (`synchronous = FULL`) would block it for
-// 4 ms each time (bench: `agent --case writes`).
+// 4 ms each time (bench: `agent --what writes`).
 
 import { type FileHandle, open, realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';

@@ -28,7 +28,7 @@ export function keepsSampleData(subject: Subject, writeOnce: string | undefined)
     const fields = JSON.parse(contact);
     return canonicalText((writeOnce === undefined ? fields.data : setAt(fields, writeOnce)) ?? {});
   };
-  const samples = subject.fill(subject.isGuessed ? subject.samples : subject.givenSamples);
+  const samples = subject.registerAll(subject.hasGuessedSamples ? subject.samples : subject.givenSamples);
   return orRefusal(() => samples?.every((one) => dataOf(decide(one, one)) === dataOf(one))) === true;
 }
 
@@ -36,7 +36,7 @@ export function keepsSampleData(subject: Subject, writeOnce: string | undefined)
 export function dropsNewKeys(subject: Subject, path: string): boolean {
   const sample = subject.samples.find((one) => setAt(one, path)) ?? {};
   const [another = 1] = Object.values(setAt(sample, path) ?? {});
-  const [grown] = subject.fill([withValue(sample, [...path.split('.'), 'another'], another)]) ?? [];
+  const [grown] = subject.registerAll([withValue(sample, [...path.split('.'), 'another'], another)]) ?? [];
   const merged = grown && orRefusal(() => decideBy(subject.arbiter)(grown, grown));
   return typeof merged === 'string' && setAt(JSON.parse(merged), path)?.another === undefined;
 }

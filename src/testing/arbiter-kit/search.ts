@@ -16,7 +16,7 @@ import {
 import { keepsSampleData, settlesAfterOneMerge } from './reshaping.js';
 import { shrink } from './shrink.js';
 import { grownSets, spreadSets } from './sizes.js';
-import { NODES, type Subject } from './subject.js';
+import { NODE_CONTACTS, type Subject } from './subject.js';
 import type { Text } from './trial.js';
 import { Variation } from './variation.js';
 import { setAt, withAgreeingSets, withSameRest } from './write-once.js';
@@ -73,8 +73,8 @@ export interface SearchOptions {
 export function search(subject: Subject, { seed, runs, writeOnce, isLate }: SearchOptions): Found {
   const random = new SeededRandom(seed);
   const { arbiter } = subject;
-  const fill = (contacts: readonly Fields[]) => subject.fill(contacts);
-  const variation = new Variation(random, subject.samples, NODES);
+  const fill = (contacts: readonly Fields[]) => subject.registerAll(contacts);
+  const variation = new Variation(random, subject.samples, NODE_CONTACTS);
   const clocks = clocksOf(arbiter, [...subject.samples, ...variation.contacts(TRIED_FOR_CLOCKS)], fill);
   const findings: Finding[] = [];
   let checks = 0;
@@ -166,10 +166,10 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
   }
 
   const found = (): Found => {
-    const [guessed] = subject.isGuessed ? subject.samples : [];
+    const [guessed] = subject.hasGuessedSamples ? subject.samples : [];
     const hasUndeclaredSet =
       brokenOf({ findings }).length === 0 &&
-      versions.some(({ contacts }) => !isLate() && subject.mergesUndeclared(contacts));
+      versions.some(({ contacts }) => !isLate() && subject.mergesIntoUndeclaredSet(contacts));
     return { findings, clocks, checks, writeOnce, hasUndeclaredSet, ...(guessed && { guessed }) };
   };
 

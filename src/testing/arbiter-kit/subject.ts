@@ -24,12 +24,12 @@ import { orRefusal } from './laws.js';
 import { decideBy, NOW, type Text, textOfContact } from './trial.js';
 
 /** The samples if the user gives none. */
-const USUAL_SAMPLES: readonly Fields[] = [
+const DEFAULT_SAMPLES: readonly Fields[] = [
   { data: { url: 'http://10.0.0.1:80', weight: 1 }, vectorClock: 1 },
   { data: { url: 'http://10.0.0.2:80' }, vectorClock: 2 },
 ];
 /** The arbiter also sees the contacts of nodes, which have no data. */
-export const NODES: readonly Fields[] = ['10.0.0.1', '10.0.0.2'].map((host) => ({
+export const NODE_CONTACTS: readonly Fields[] = ['10.0.0.1', '10.0.0.2'].map((host) => ({
   transport: { type: 'tcp', host, port: 6742 },
 }));
 
@@ -45,68 +45,77 @@ export class Subject {
   /** The user's samples of this id. */
   readonly givenSamples: readonly Fields[];
   /** Whether no samples were given, and contacts had to be guessed. */
-  readonly isGuessed: boolean;
+  readonly hasGuessedSamples: boolean;
   readonly isPart: ArbiterParts | undefined;
-  readonly #defaults: Arbiter['arbiterDefaults'] | undefined;
+  readonly #arbiterDefaults: Arbiter['arbiterDefaults'] | undefined;
   readonly id: ContactId;
   /** How a report refers to the id. */
   readonly label: string;
-  /** The name that gives the id. A contact may lack it, but has no other. */
+  /** The name that gives the id. It replaces the `name` of each contact that has one. */
   readonly #name: string | undefined;
   readonly #identity = new Identity(new Uint8Array(32).fill(1));
   /** Fields that only `arbiterDefaults` may set, because each signed contact builds on the previous one. */
-  readonly #own: readonly string[];
+  readonly #signerFields: readonly string[];
 
-  /** `borrowed`: samples of other ids, used if they fit. @throws DisgoverError `ERR_BAD_OPTION`. */
+  /** `samplesOfOtherIds` are used if this id can register them. @throws DisgoverError `ERR_BAD_OPTION`. */
   constructor(
     options: SharedArbiter,
     id: ContactId,
     samples?: readonly Sample[],
-    borrowed: readonly Sample[] = [],
+    samplesOfOtherIds: readonly Sample[] = [],
   ) {
     this.arbiter = arbiterFor(options.arbiter, id);
     if (isFactory(this.arbiter))
       throw badOption('arbiter: this function makes one: call it, as in vectorClock()');
     this.isPart = options.arbiterParts;
-    this.#defaults = options.arbiterDefaults;
-    this.#own = [];
+    this.#arbiterDefaults = options.arbiterDefaults;
+    this.#signerFields = [];
     this.id = id;
     const name = nameOf(id);
     this.label = name === undefined ? `the id ${id}` : `the name ${quote(name)}`;
     this.#name = samples?.some(({ fields }) => fields.name === name) ? name : undefined;
     const isSigned = admissionFor(options.arbiterAdmission, id) !== undefined;
     if (isSigned)
-      this.#own = Object.keys(JSON.parse(this.#registered({}, 0))).filter((name) => name !== 'id');
-    const own =
-      samples?.map(({ fields, index }) => this.#checked(fields, `samples[${index}]`)) ??
-      USUAL_SAMPLES.map((fields) => this.#checked(fields, `${this.label} needs a sample: a guessed one`));
-    const others = borrowed.map(({ fields }) => fields).filter((fields) => this.fill([fields]));
+      this.#signerFields = Object.keys(JSON.parse(this.#register({}, 0))).filter((name) => name !== 'id');
+    const ownSamples =
+      samples?.map(({ fields, index }) => this.#checkSample(fields, `samples[${index}]`)) ??
+      DEFAULT_SAMPLES.map((fields) =>
+        this.#checkSample(fields, `${this.label} needs a sample: a guessed one`),
+      );
+    const otherSamples = samplesOfOtherIds
+      .map(({ fields }) => fields)
+      .filter((fields) => this.registerAll([fields]));
     // `register` adds the node's address.
-    const checked = [...own, ...others].map((fields, i) => ({ ...NODES[i % NODES.length], ...fields }));
-    const read = this.#withFieldsRead(checked);
-    this.isGuessed = samples === undefined;
-    this.givenSamples = this.isGuessed ? [] : own;
-    this.samples = this.isGuessed && read.length > 0 ? read : [...checked, ...read];
+    const withAddresses = [...ownSamples, ...otherSamples].map((fields, i) => ({
+      ...NODE_CONTACTS[i % NODE_CONTACTS.length],
+      ...fields,
+    }));
+    const completed = this.#samplesWithMissingFields(withAddresses);
+    this.hasGuessedSamples = samples === undefined;
+    this.givenSamples = this.hasGuessedSamples ? [] : ownSamples;
+    this.samples =
+      this.hasGuessedSamples && completed.length > 0 ? completed : [...withAddresses, ...completed];
   }
 
   /** Returns two samples with the missing fields that the arbiter reads; none if nothing is missing. */
-  #withFieldsRead(samples: readonly Fields[]): readonly Fields[] {
+  #samplesWithMissingFields(samples: readonly Fields[]): readonly Fields[] {
     const [a = {}, b = a] = samples;
     const id = this.id;
-    const read = withFieldsRead(this.arbiter, [
+    const completed = withFieldsRead(this.arbiter, [
       { ...a, id },
       { ...b, id },
     ]).map(({ id: _, ...fields }) => fields);
-    const isNew = canonicalText(read) !== canonicalText([a, b]);
-    return isNew && this.fill(read) !== undefined ? read : [];
+    const hasNewFields = canonicalText(completed) !== canonicalText([a, b]);
+    return hasNewFields && this.registerAll(completed) !== undefined ? completed : [];
   }
 
-  /** Registers the contacts in order. Returns `undefined` if one is refused. */
-  fill(contacts: readonly Fields[]): readonly Text[] | undefined {
-    const filled: Text[] = [];
+  /** The contacts as `register` would publish them, a second apart. `undefined` if it would refuse one. */
+  registerAll(contacts: readonly Fields[]): readonly Text[] | undefined {
+    const registered: Text[] = [];
     try {
-      for (const [i, contact] of contacts.entries()) filled.push(this.#registered(contact, i, filled.at(-1)));
-      return filled;
+      for (const [i, contact] of contacts.entries())
+        registered.push(this.#register(contact, i, registered.at(-1)));
+      return registered;
     } catch (error) {
       if (error instanceof DisgoverError) return undefined;
       throw error;
@@ -114,7 +123,7 @@ export class Subject {
   }
 
   /** Whether the arbiter merges the first two contacts into one that it does not declare as a set. */
-  mergesUndeclared([a = '', b = '']: readonly Text[]): boolean {
+  mergesIntoUndeclaredSet([a = '', b = '']: readonly Text[]): boolean {
     const decide = decideBy(this.arbiter);
     const result = orRefusal(() => {
       const merged = decide(a, b);
@@ -124,33 +133,34 @@ export class Subject {
     return !isSetOf(this.arbiter, JSON.parse(result)) && this.isPart?.(JSON.parse(result)) !== true;
   }
 
-  #checked(fields: Fields, which: string): Fields {
+  #checkSample(fields: Fields, sampleName: string): Fields {
     try {
-      this.#registered(fields, 0);
+      this.#register(fields, 0);
       return fields;
     } catch (cause) {
       if (!(cause instanceof DisgoverError)) throw cause;
-      throw badOption(`${which} cannot be registered: ${cause.message}`, cause);
+      throw badOption(`${sampleName} cannot be registered: ${cause.message}`, cause);
     }
   }
 
   /** @throws DisgoverError if `register` would refuse the contact. */
-  #registered(fields: Fields, second: number, before?: Text): Text {
-    const given = Object.entries(fields).filter(([name]) => !this.#own.includes(name));
-    const named = this.#name !== undefined && 'name' in fields && { name: this.#name };
-    const contact: Contact = { id: this.id, ...copyOfJson(Object.fromEntries(given)), ...named };
-    const known: Contact | undefined = before && this.#own.length > 0 ? JSON.parse(before) : undefined;
-    const context = { now: NOW + second * 1_000, known, identity: this.#identity };
-    const filled = this.#filledIn(contact, context);
-    const encoded = EncodedContact.encode(filled);
+  #register(fields: Fields, elapsedSeconds: number, previous?: Text): Text {
+    const given = Object.entries(fields).filter(([name]) => !this.#signerFields.includes(name));
+    const nameField = this.#name !== undefined && 'name' in fields && { name: this.#name };
+    const contact: Contact = { id: this.id, ...copyOfJson(Object.fromEntries(given)), ...nameField };
+    const known: Contact | undefined =
+      previous && this.#signerFields.length > 0 ? JSON.parse(previous) : undefined;
+    const context = { now: NOW + elapsedSeconds * 1_000, known, identity: this.#identity };
+    const registered = this.#applyDefaults(contact, context);
+    const encoded = EncodedContact.encode(registered);
     if (encoded instanceof Refusal) throw DisgoverError.from(encoded);
-    return textOfContact(filled);
+    return textOfContact(registered);
   }
 
-  #filledIn(contact: Contact, context: RegistrationContext): Contact {
-    if (this.#defaults === undefined) return contact;
+  #applyDefaults(contact: Contact, context: RegistrationContext): Contact {
+    if (this.#arbiterDefaults === undefined) return contact;
     try {
-      return this.#defaults(contact, context);
+      return this.#arbiterDefaults(contact, context);
     } catch (thrown) {
       if (thrown instanceof DisgoverError) throw thrown;
       throw badOption(`arbiterDefaults throws ${quoteThrown(thrown)}`, thrown);
@@ -159,10 +169,11 @@ export class Subject {
 }
 
 /** Whether the function returns an arbiter instead of a contact. */
-function isFactory(given: ArbiterFunction): boolean {
+function isFactory(arbiter: ArbiterFunction): boolean {
   try {
     return (
-      typeof (given(undefined, { id: idOf('thing') }) as Partial<Arbiter> | undefined)?.arbiter === 'function'
+      typeof (arbiter(undefined, { id: idOf('thing') }) as Partial<Arbiter> | undefined)?.arbiter ===
+      'function'
     );
   } catch {
     return false;
