@@ -67,6 +67,11 @@ class Voter extends AskedHosts {
 describe('Reservations', () => {
   const votes: [when: string, arrange: (voter: Voter) => unknown, expected: Vote['verdict']][] = [
     ['the id is free', () => {}, 'granted'],
+    [
+      'a copy may have been evicted',
+      ({ contacts }) => Object.assign(contacts.held, { mayHaveEvicted: () => true }),
+      'abstains',
+    ],
     ['the claimant already has the reservation', (voter) => voter.vote(voter.second), 'granted'],
     ['a claimant with a smaller id has the reservation', (voter) => voter.vote(voter.first), 'yield'],
     ['a claimant with a larger id has the reservation', (voter) => voter.vote(voter.third), 'retry'],

@@ -73,6 +73,12 @@ describe('ContactCache', () => {
       expect(cache.hasNotFound(contact.id)).to.equal(false);
     });
 
+    it('does not tell that to a caller who accepts no age', () => {
+      const { cache } = setUp();
+      cache.setNotFound(contact.id);
+      expect([1, 0].map((maxAgeMs) => cache.hasNotFound(contact.id, maxAgeMs))).to.deep.equal([true, false]);
+    });
+
     it('forgets it as soon as the id is found', () => {
       const { cache, set } = setUp();
       cache.setNotFound(contact.id);
