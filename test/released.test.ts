@@ -77,7 +77,7 @@ describe('compatibility with release 0.1.0', () => {
   });
 });
 
-for (const release of ['0.2.0', '0.4.0', '0.5.0'])
+for (const release of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'])
   describe(`compatibility with release ${release}`, () => {
     const { keys, routes, clientMethods, limits: limitNames } = readJson(`${release}/interface.json`);
     itKeepsInterfaceOf(release);

@@ -1,4 +1,4 @@
-// Data directories that the agents of commit 0232e7f left when they were killed. The README of the fixture lists
+// Data directories that the agents of release 0.2.0 left when they were killed. The README of the fixture lists
 // their entries.
 
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

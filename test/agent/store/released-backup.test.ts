@@ -2,13 +2,15 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
+import { configure } from '../../../src/agent/config/configure.js';
+import { checkStart } from '../../../src/agent/config/protections.js';
 import { withAgents } from '../../support/agents.js';
 import { withDataFolder } from '../../support/data-folder.js';
 import { until } from '../../support/until.js';
 import { ask } from '../http/running-agent.js';
 
-const fixture = (name: string) =>
-  gunzipSync(readFileSync(new URL(`../../fixtures/released-0.3.0/backup/${name}.gz`, import.meta.url)));
+const fixture = (name: string, release = '0.3.0') =>
+  gunzipSync(readFileSync(new URL(`../../fixtures/released-${release}/backup/${name}.gz`, import.meta.url)));
 
 const restored = (use: (options: { dataDir: string; control: string }) => Promise<unknown>) =>
   withDataFolder((dataDir) => {
@@ -18,7 +20,7 @@ const restored = (use: (options: { dataDir: string; control: string }) => Promis
     return use({ dataDir, control: `sqlite:${join(dataDir, 'control.db')}` });
   });
 
-describe('a backup of commit 28ddf97', () => {
+describe('a backup of release 0.3.0', () => {
   it('opens with its registrations, their health, and its control log', () =>
     restored((options) =>
       withAgents(1, options, async ([agent]) => {
@@ -40,6 +42,22 @@ describe('a backup of commit 28ddf97', () => {
       return withAgents(1, options, async ([{ cluster }]) => {
         await until(() => cluster.control.cause?.includes('a string in the file is damaged') === true);
         expect(cluster.services.names).to.include('sql');
+      });
+    }));
+});
+
+describe('a backup of release 0.6.0', () => {
+  it('opens with its registrations, and remembers what protected its agent', () =>
+    withDataFolder(async (dataDir) => {
+      mkdirSync(dataDir);
+      for (const name of ['disgover.db', 'node.key', 'protections.json'])
+        writeFileSync(join(dataDir, name), fixture(name, '0.6.0'), { mode: 0o600 });
+      const flags = { 'http.listen': '127.0.0.1:0', data_dir: dataDir };
+      const unprotected = await configure({ file: undefined, environment: {}, flags });
+      const code = await checkStart(unprotected, '/srv/disgover/conf.d').catch(({ code }) => code);
+      expect(code).to.equal('ERR_CONFIG_NOT_FOUND');
+      await withAgents(1, { dataDir }, async ([{ cluster }]) => {
+        expect(cluster.get({ name: 'db' })?.data).to.deep.equal({ port: 5432 });
       });
     }));
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { csvOf, summaryOf } from '../../../src/cli/hops/csv.js';
 import { type HopsResult, measureHops } from '../../../src/testing/index.js';
@@ -33,6 +34,16 @@ describe('the CSV files of a sweep', () => {
     ]);
     expect(first).to.include({ replicas: '2', rounds: '1' });
   });
+
+  for (const [file, write] of Object.entries({ 'lookups.csv': csvOf, 'summary.csv': summaryOf }))
+    it(`begin with the columns that ${file} had in release 0.6.0`, () => {
+      const columnsOf = (parts: Iterable<string>) => Object.keys(recordsOf(parts)[0] ?? {});
+      const released = readFileSync(
+        new URL(`../../fixtures/released-0.6.0/${file}`, import.meta.url),
+        'utf8',
+      );
+      expect(columnsOf(write(results, origin))).to.include.ordered.members(columnsOf([released]));
+    });
 
   it('have a row for each cell in the summary', () => {
     const rows = recordsOf(summaryOf(results, origin));

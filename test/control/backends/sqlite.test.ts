@@ -103,7 +103,7 @@ describe('sqlite', () => {
     expect(descriptors()).to.deep.equal([]);
   });
 
-  it('opens the file of a killed controller of 0232e7f, with its write-ahead log', async () => {
+  it('opens the file of a killed controller of release 0.2.0, with its write-ahead log', async () => {
     for (const name of ['control.db', 'control.db-wal']) {
       const packed = readFileSync(
         new URL(`../../fixtures/released-0.2.0/control/${name}.gz`, import.meta.url),
