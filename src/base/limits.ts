@@ -1,4 +1,5 @@
-// All limits in one place: the sizes, counts and depths of input, and the bound of every collection.
+// The public limits: the sizes, counts and depths of input, and the bounds of collections. `disgover/plugin`
+// exports them, so every key stays. A new limit is a private constant beside its use, unless users need it.
 
 /** A name that ends in `Bytes` or `Ms` gives its unit. Other values are counts. */
 export const limits = Object.freeze({

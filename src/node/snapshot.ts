@@ -1,4 +1,4 @@
-// The state of a node as JSON: for a warm start, a dashboard, and the test that all collections are bounded.
+// The state of a node as JSON: for a warm start, a dashboard, and the test that its collections are bounded.
 
 import type { Contact } from '../base/contracts/contact.js';
 import { limits } from '../base/limits.js';
@@ -41,7 +41,7 @@ export function snapshotOf(engine: Engine): Snapshot {
     contact: self.contact.contact,
     state: bootstrap.state,
     nodes: [...routing.contacts()].map(({ contact }) => contact),
-    // The names are public: programs read them.
+    // The names are public: programs read them. Add one only if users need it.
     collections: [
       { name: 'table', size: table, cap: BUCKETS * options.k },
       { name: 'replacements', size: replacements, cap: BUCKETS * limits.replacementsPerBucket },
@@ -82,7 +82,6 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'claims', size: engine.claims.size, cap: limits.claimCalls + limits.claimCallsQueued },
       { name: 'reservations', size: engine.reservations.size, cap: limits.reservations },
       { name: 'takenOver', size: contacts.takenOver.size, cap: limits.takenOver },
-      { name: 'takeoverVotes', size: engine.takeoverVotes.size, cap: 2 * limits.silentHosts },
       { name: 'probedHosts', size: engine.claims.silentHosts.size, cap: limits.silentHosts },
       { name: 'watches', size: engine.watches.size, cap: limits.watches },
       { name: 'watchedForOthers', size: engine.watchers?.size ?? 0, cap: limits.watchedForOthers },

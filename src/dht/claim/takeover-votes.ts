@@ -34,10 +34,6 @@ export class TakeoverVotes {
     this.#completeSince = this.#now;
   }
 
-  get size(): number {
-    return this.#votedAt.size + this.#resumedAt.size;
-  }
-
   /** Whether the copy is an actor's whose host has asked to resume within its lease. No takeover may ignore it then. */
   isProtected(copy: Copy): boolean {
     if (this.#resumedAt.size === 0) return false;

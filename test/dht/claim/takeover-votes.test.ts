@@ -71,6 +71,13 @@ describe('TakeoverVotes', () => {
     expect(resume('a')).to.equal(0);
   });
 
+  it('remembers a bounded number of hosts, and reports an evicted vote to every host', () => {
+    votes.record(FLOOD.map(actorOf));
+    expect(resume('b')).to.equal(60_000);
+    votes.record([actorOf('a')]);
+    expect(resume('b')).to.equal(0);
+  });
+
   it('protects actors for exactly one lease, even in a flood of requests', async () => {
     expect(['a', ...FLOOD].map(resume).at(-1)).to.equal(undefined);
     await runtime.advance(LEASE_MS - 1);
