@@ -10,7 +10,7 @@ export class ClosestList<Item extends { readonly key: Key }> {
   readonly #capacity: number;
   // Bounded by `capacity`.
   readonly #items: Item[] = [];
-  // The first 32 bits of each item's distance. They decide nearly every comparison (bench: `routing-table`).
+  // The first 32 bits of each item's distance. They decide nearly every comparison (bench: `micro`).
   readonly #distances: number[] = [];
 
   constructor(target: Key, capacity: number) {
