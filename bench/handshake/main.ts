@@ -3,7 +3,7 @@
 import { strictEqual } from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import { BarePeer } from '../../test/support/built/bare-peer.js';
+import { BarePeer } from '../../test/long-runs/node-churn/bare-peer.js';
 import { type Given, integer } from '../../test/support/runs/flags.js';
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { summarize } from '../../test/support/runs/stats.js';

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import type * as Client from '../../../src/client/index.js';
 import type { Packages } from '../../support/built/released.js';
-import { holdsSoon, type Member } from './trio.js';
+import { holdsSoon, type Member } from './mixed-cluster.js';
 
 /** The shortest lease. */
 const TTL_MS = 5_000;

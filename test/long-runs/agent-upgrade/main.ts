@@ -11,8 +11,8 @@ import { choices, file, type Given, integer, seed, text } from '../../support/ru
 import { record } from '../../support/runs/results.js';
 import { runClients } from './clients.js';
 import { runMixed } from './mixed.js';
+import { type Member, Trio } from './mixed-cluster.js';
 import { populate, type Replacement, replace } from './rolling.js';
-import { type Member, Trio } from './trio.js';
 
 const names = ['folders', 'rolling'] as const;
 

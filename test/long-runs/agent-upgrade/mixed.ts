@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasTombstones } from '../../support/built/released.js';
-import type { Entry, Member, Trio } from './trio.js';
+import type { Entry, Member, Trio } from './mixed-cluster.js';
 
 /** Longer than the interval of a check: a name that returns has done so by then. */
 const HOLD_MS = 2_500;

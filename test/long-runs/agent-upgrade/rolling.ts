@@ -1,7 +1,7 @@
 // Replaces one agent of a cluster by the new version, while the lists of all running agents are read.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Member, type Trio, valuesAt } from './trio.js';
+import { type Member, type Trio, valuesAt } from './mixed-cluster.js';
 
 const READ_MS = 20;
 /** The reads go on for this time after all agents agree. */

@@ -1,7 +1,7 @@
 // The writes and finds of `finds`. It records when each value was registered, and judges each find by that.
 
 import type { FindOptions } from '../../../src/index.js';
-import { type Group, PROMISE_MS, type Process } from './group.js';
+import { type Group, PROMISE_MS, type Process } from './nodes.js';
 
 /** One value of a name. It surely counts from `sureAt` to `endingAt`, and surely not after `endedAt`. */
 interface Entry {

@@ -11,7 +11,7 @@ import { file, flag, type Given, integer, seed, text } from '../../support/runs/
 import { record } from '../../support/runs/results.js';
 import { Book } from './book.js';
 import { measureCounter } from './counter.js';
-import { Group, PROMISE_MS } from './group.js';
+import { Group, PROMISE_MS } from './nodes.js';
 
 export const flags = {
   nodes: integer(8, 100, 'processes', 30),

@@ -1,9 +1,9 @@
 // The program of peers that announce to one node without a pause.
 
-import { BarePeer } from '../../support/built/bare-peer.js';
 import type { Contact, DisgoverError } from '../../support/built/disgover.js';
 import { EncodedContact } from '../../support/built/internals.js';
 import { serve } from '../../support/processes/child.js';
+import { BarePeer } from './bare-peer.js';
 
 /** Requests of each peer in flight, and contacts in each. */
 const IN_FLIGHT = 16;

@@ -5,8 +5,8 @@ import { choices, file, type Given, integer, seed } from '../../support/runs/fla
 import { record } from '../../support/runs/results.js';
 import { announces } from './announces.js';
 import { churn } from './churn.js';
+import { stopped } from './paused-host.js';
 import { seeds } from './seeds.js';
-import { stopped } from './stopped.js';
 
 const runs = { churn, stopped, announces, seeds };
 const names = Object.keys(runs) as (keyof typeof runs)[];

@@ -1,7 +1,7 @@
 // A peer made of sessions alone: it answers PING, and has nothing else of a node.
 
 import { strictEqual } from 'node:assert/strict';
-import { tcp } from './disgover.js';
+import { tcp } from '../../support/built/disgover.js';
 import {
   Alarms,
   decode,
@@ -13,7 +13,7 @@ import {
   SessionPool,
   SharedRoundTrip,
   SystemRuntime,
-} from './internals.js';
+} from '../../support/built/internals.js';
 
 export class BarePeer {
   readonly #runtime = new SystemRuntime();
