@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { freePort } from '../../test/support/free-port.js';
+import type { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { inFlight } from '../claims/nodes.js';
 import type { Parameters } from './flags.js';
@@ -39,9 +40,9 @@ const causes = {
   kills: {
     load: 0.6,
     title: 'five kills at 60 % load',
-    async play(hosts: Host[], addHost: () => Promise<void>) {
+    async play(group: ProcessGroup, hosts: Host[], addHost: () => Promise<void>) {
       for (let i = 0; i < HOSTS; i++) {
-        hosts.shift()?.process.end();
+        void group.kill((hosts.shift() as Host).process);
         await Promise.all([addHost(), sleep(i < HOSTS - 1 ? 10_000 : 0)]);
       }
     },
@@ -118,7 +119,7 @@ function measure(
   cause: Cause,
   { startHost, givenShare, folder = root, server }: Setup,
 ) {
-  return withProcesses(Array(2 * HOSTS).fill({ folder }), async (processes) => {
+  return withProcesses(Array(2 * HOSTS).fill({ folder }), async (processes, group) => {
     const [spare, hosts] = [[...processes], [] as Host[]];
     const traffic = new Traffic(hosts);
     const total = async (call: 'usedMs' | 'lostRooms') =>
@@ -142,7 +143,7 @@ function measure(
       await Promise.all(hosts.map((host) => host.process.call('limit', share)));
       if (server !== undefined) limitProgram(server, share);
       await sleep(WINDOW_MS);
-      await cause.play(hosts, addHost);
+      await cause.play(group, hosts, addHost);
       const recoveryMs = await traffic.recoveryMs(parameters);
       return {
         share,

@@ -10,7 +10,7 @@ import { WebSocketServer } from 'ws';
 import type { Actors } from '../../src/actors/index.js';
 import type { Contact, Disgover } from '../../src/index.js';
 import { exportsOf } from '../../test/support/built/released.js';
-import { serve } from '../../test/support/processes/child.js';
+import { serveCalls } from '../../test/support/processes/child.js';
 import { machineTime } from '../lib/machine-time.js';
 import { roomsOnRedis } from './on-redis.js';
 import { limitProcessor, usedMs } from './quota.js';
@@ -128,4 +128,4 @@ const calls = {
 
 export type Calls = typeof calls;
 
-serve(async ({ call, given }: { call: keyof Calls; given: never }) => calls[call](given));
+serveCalls(calls);

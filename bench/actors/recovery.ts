@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { summarize } from '../../test/support/runs/stats.js';
 import { machineTime } from '../lib/machine-time.js';
-import { judge, runningIn } from '../owners/journal.js';
+import { journalOf, judge, runningIn } from '../owners/journal.js';
 import type { Parameters } from './flags.js';
 import { pauseAll, releasedFolder, root, withProcesses } from './processes.js';
-import { FIRST_HOSTS, type Host, journalOf, Site } from './site.js';
+import { FIRST_HOSTS, type Host, Site } from './site.js';
 import { failuresOf } from './stories.js';
 
 const RESTARTS = 3;
@@ -18,8 +18,8 @@ const STEP_MS = 2_000;
 const FAULTS_AFTER = 2;
 
 export function restart(parameters: Parameters): Promise<Figure[]> {
-  return withProcesses(FIRST_HOSTS + RESTARTS, async (processes) => {
-    const site = new Site(processes);
+  return withProcesses(FIRST_HOSTS + RESTARTS, async (processes, group) => {
+    const site = new Site(group, processes);
     const kills: { rooms: ReadonlySet<string>; at: number; downMs: number }[] = [];
     const [{ posts, reconnects }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < RESTARTS; i++) {
@@ -49,13 +49,13 @@ export function restart(parameters: Parameters): Promise<Figure[]> {
 /** Replaces all hosts of the package `from` with hosts of `to`, and back. Each direction has a pause and a kill. */
 function rollThereAndBack(parameters: Parameters, from: string, to: string) {
   const places = [from, to, from].flatMap((folder) => Array(FIRST_HOSTS).fill({ folder }));
-  return withProcesses(places, async (processes) => {
-    const site = new Site(processes);
+  return withProcesses(places, async (processes, group) => {
+    const site = new Site(group, processes);
     let doubles = 0;
     const [{ posts }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < 2 * FIRST_HOSTS; i++) {
         if (i % FIRST_HOSTS === FAULTS_AFTER) {
-          await pauseAll(site.serving).then(() => sleep(RECOVERY_MS));
+          await pauseAll(group, site.serving).then(() => sleep(RECOVERY_MS));
           await site.restart(site.serving[0] as Host, DOWN_MS).then(() => sleep(RECOVERY_MS));
         } else {
           await site.add(1).then(() => sleep(STEP_MS));

@@ -1,14 +1,15 @@
 // Hosts of rooms behind nginx, under the load of their clients.
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact, TransportInfo } from '../../src/index.js';
+import type { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { inFlight } from '../claims/nodes.js';
 import { machineTime } from '../lib/machine-time.js';
-import { type Journal, judge } from '../owners/journal.js';
+import { type Journal, journalOf, judge } from '../owners/journal.js';
 import { Clients } from './clients.js';
 import type { Parameters } from './flags.js';
 import { type Nginx, startNginx } from './nginx.js';
@@ -27,12 +28,14 @@ export interface Host {
 export class Site {
   /** The hosts in the list of nginx, the oldest first. */
   serving: readonly Host[] = [];
+  readonly #group: ProcessGroup;
   readonly #spare: RoomProcess[];
   readonly #all: Host[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), 'disgover-rooms-'));
   #nginx: Nginx | undefined;
 
-  constructor(processes: readonly RoomProcess[]) {
+  constructor(group: ProcessGroup, processes: readonly RoomProcess[]) {
+    this.#group = group;
     this.#spare = [...processes];
   }
 
@@ -82,11 +85,13 @@ export class Site {
   async remove(count: number): Promise<void> {
     const leaving = this.serving.slice(0, count);
     this.#serve(this.serving.slice(count));
-    await Promise.all(leaving.map(({ process }) => process.call('close').then(() => process.end())));
+    await Promise.all(
+      leaving.map(({ process }) => process.call('close').then(() => this.#group.kill(process))),
+    );
   }
 
   kill(host: Host): void {
-    host.process.end();
+    void this.#group.kill(host.process);
     host.killedAt = machineTime();
     this.#serve(this.serving.filter((other) => other !== host));
   }
@@ -127,10 +132,4 @@ export class Site {
       { name: 'rooms that were active twice at once', value: doubles.length, unit: '', most: 0 },
     ];
   }
-}
-
-export function journalOf({ journal, killedAt }: Host): Journal {
-  // The text after the last line break is empty, or is being written.
-  const lines = readFileSync(journal, 'utf8').split('\n').slice(0, -1);
-  return { entries: lines.map((line) => JSON.parse(line)), killedAt };
 }

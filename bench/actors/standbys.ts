@@ -12,7 +12,7 @@ const ENDINGS = ['closes', 'closes', 'closes', 'is killed', 'is killed', 'is kil
 const OBSERVED_MS = { closes: 3_000, 'is killed': 10_000 };
 
 export function standbys(): Promise<Figure[]> {
-  return withProcesses(WAITING + ENDINGS.length, async (processes) => {
+  return withProcesses(WAITING + ENDINGS.length, async (processes, group) => {
     const contacts: Contact[] = [];
     const winners: { process: RoomProcess; at: number }[] = [];
     for (const process of processes) contacts.push(await process.call('join', { seeds: contacts.slice(-3) }));
@@ -28,7 +28,7 @@ export function standbys(): Promise<Figure[]> {
       const [owner] = winners.splice(0);
       const from = machineTime();
       if (ending === 'closes') await owner?.process.call('close');
-      owner?.process.end();
+      if (owner) void group.kill(owner.process);
       await sleep(OBSERVED_MS[ending]);
       if (winners.length !== 1) wrong++;
       slowest[ending] = Math.max(slowest[ending], ((winners[0]?.at ?? Infinity) - from) / 1_000);

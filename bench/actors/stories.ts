@@ -1,15 +1,15 @@
 // What happens to the hosts behind nginx: a deploy and scaling, or kills and a cut.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Firewall } from '../../test/support/processes/firewall.js';
+import { loopbackHosts } from '../../test/support/processes/process-group.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { median, summarize } from '../../test/support/runs/stats.js';
 import { machineTime } from '../lib/machine-time.js';
-import { runningIn } from '../owners/journal.js';
+import { journalOf, runningIn } from '../owners/journal.js';
 import type { Post } from './clients.js';
 import type { Parameters } from './flags.js';
 import { withProcesses } from './processes.js';
-import { FIRST_HOSTS, type Host, journalOf, Site } from './site.js';
+import { FIRST_HOSTS, type Host, Site } from './site.js';
 
 const MOST_HOSTS = 12;
 const LAST_HOSTS = 3;
@@ -20,8 +20,8 @@ const CUT_MS = 20_000;
 const secondsOf = (times: readonly number[]) => times.reduce((most, ms) => Math.max(most, ms), 0) / 1_000;
 
 export function deploy(parameters: Parameters): Promise<Figure[]> {
-  return withProcesses(FIRST_HOSTS + MOST_HOSTS, async (processes) => {
-    const site = new Site(processes);
+  return withProcesses(FIRST_HOSTS + MOST_HOSTS, async (processes, group) => {
+    const site = new Site(group, processes);
     const [{ posts, reconnects }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < FIRST_HOSTS; i++) {
         await site.add(1);
@@ -60,14 +60,10 @@ export function deploy(parameters: Parameters): Promise<Figure[]> {
 }
 
 export function faults(parameters: Parameters): Promise<Figure[]> {
-  const sides = Array.from({ length: FIRST_HOSTS + parameters.kills }, (_, i) => ({
-    gid: 50_000 + i,
-    host: `127.0.1.${i + 1}`,
-  }));
-  const firewall = new Firewall(sides);
-  Firewall.giveSources(sides);
-  return withProcesses(sides, async (processes) => {
-    const site = new Site(processes);
+  const hosts = loopbackHosts(FIRST_HOSTS + parameters.kills);
+  const places = hosts.map((host) => ({ host }));
+  return withProcesses(places, async (processes, group) => {
+    const site = new Site(group, processes);
     /** Each fault hits the oldest host, which has the most rooms. */
     const outage = async (fault: (victim: Host) => Promise<unknown>) => {
       const victim = site.serving[0] as Host;
@@ -78,11 +74,9 @@ export function faults(parameters: Parameters): Promise<Figure[]> {
     const outages: Outage[] = [];
     const kill = (victim: Host) => Promise.all([site.kill(victim), site.add(1), sleep(KILL_EVERY_MS)]);
     const cut = async (victim: Host) => {
-      const side = sides.splice(processes.indexOf(victim.process), 1);
-      firewall.cut(side, sides);
-      firewall.cut(sides, side);
+      const heal = group.cutOff(hosts[processes.indexOf(victim.process)] as string);
       await sleep(CUT_MS);
-      firewall.heal();
+      heal();
     };
     const [{ posts }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < parameters.kills; i++) outages.push(await outage(kill));

@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { judge } from '../owners/journal.js';
+import { journalOf, judge } from '../owners/journal.js';
 import type { Parameters } from './flags.js';
 import { type RoomProcess, releasedFolder, root, withProcesses } from './processes.js';
-import { type Host, journalOf } from './site.js';
+import type { Host } from './site.js';
 
 const HOSTS = 3;
 const ROOMS = 20;

@@ -42,14 +42,14 @@ export async function measureBoot(): Promise<readonly Figure[]> {
   const toml = tablesOf('up', up) + tablesOf('down', down);
   return withTrio(
     (slot) => (slot === 2 ? toml : ''),
-    async ([reader, , host], startAgain) => {
+    async ([reader, , host], group, startAgain) => {
       const msUntilListed = async (count: number) => {
         const ms = await msUntil(async () => (await reader.ask('GET', '/v1/health')).json.contacts === count);
         if (!Number.isFinite(ms)) throw new Error(`the list never had ${count} instances`);
         return ms;
       };
       await msUntilListed(2 * HALF);
-      await host.end('SIGKILL');
+      await group.kill(host);
       down.close();
       await msUntilListed(0);
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { AgentClient } from '../../src/client/index.js';
-import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { gate } from '../../test/support/runs/figures.js';
 
@@ -20,13 +20,10 @@ const name = 'shop';
 
 export async function measureDeploys({ deploys }: { deploys: number }): Promise<readonly Figure[]> {
   const folder = mkdtempSync(join(tmpdir(), 'disgover-deploys-'));
-  const agents: AgentProcess[] = [];
+  const group = new ProcessGroup();
   const end = new AbortController();
   try {
-    while (agents.length < AGENTS) {
-      const seeds = agents[0] ? ['--seed', agents[0].listen] : [];
-      agents.push(await AgentProcess.start('--data', join(folder, `${agents.length}`), ...seeds));
-    }
+    const agents = await group.startAgents(AGENTS, (slot) => ['--data', join(folder, `${slot}`)]);
     const clients = agents.map(({ http }) => new AgentClient({ url: http }));
     // Every second deploy stays at its agent.
     const deploy = (number: number) =>
@@ -58,7 +55,7 @@ export async function measureDeploys({ deploys }: { deploys: number }): Promise<
     ]);
   } finally {
     end.abort();
-    await Promise.all(agents.map((agent) => agent.end()));
+    await group.close();
     rmSync(folder, { recursive: true });
   }
 }

@@ -1,15 +1,14 @@
 // What an agent with nothing to do takes: one of a cluster, so that it is asked and asks.
 
-import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { gate } from '../../test/support/runs/figures.js';
 
 export async function measureIdle(given: { members: number; seconds: number }): Promise<readonly Figure[]> {
   const { members, seconds } = given;
-  const agents: AgentProcess[] = [];
+  const group = new ProcessGroup();
   try {
-    while (agents.length < members)
-      agents.push(await AgentProcess.start(...(agents[0] ? ['--seed', agents[0].listen] : [])));
+    const agents = await group.startAgents(members);
     // What follows a start is over then.
     await new Promise((resolve) => setTimeout(resolve, 10_000));
     const before = agents.map(({ cpuMs }) => cpuMs);
@@ -20,6 +19,6 @@ export async function measureIdle(given: { members: number; seconds: number }): 
       { name: 'share of a core', value: Math.max(...used) / (10 * seconds), unit: '%', most: 1 },
     ]);
   } finally {
-    await Promise.all(agents.map((agent) => agent.end()));
+    await group.close();
   }
 }

@@ -1,6 +1,5 @@
 // What the agent does in a second, and how soon: one file a figure.
 
-import { measureKills } from '../../test/support/processes/agent-kills.js';
 import { choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
 import { record } from '../../test/support/runs/results.js';
 import { measureBoot } from './boot.js';
@@ -9,6 +8,7 @@ import { measureDeclared } from './declared.js';
 import { measureDeploys } from './deploys.js';
 import { measureFind } from './find.js';
 import { measureIdle } from './idle.js';
+import { measureKills } from './kills.js';
 import { measureOutage } from './outage.js';
 import { measureRows } from './rows.js';
 import { measureSpread } from './spread.js';

@@ -15,7 +15,7 @@ const [FULL_MS, PAUSE_MS, AFTER_MS] = [300_000, 60_000, 30_000];
 export function measureOutage(): Promise<readonly Figure[]> {
   return withTrio(
     () => '',
-    async (agents) => {
+    async (agents, group) => {
       const [host] = agents;
       const client = new AgentClient({ url: host.http });
       const registrations = [];
@@ -45,9 +45,9 @@ export function measureOutage(): Promise<readonly Figure[]> {
       const whileFull = await wrongReads(FULL_MS);
       const { status } = (await host.ask('GET', '/v1/health')).json;
       limit('unlimited');
-      host.signal('SIGSTOP');
+      const resume = group.pause(host);
       await sleep(PAUSE_MS);
-      host.signal('SIGCONT');
+      resume();
       const isRightAtOnce = await isRight(host);
       const backMs = await msUntil(areRight);
       const afterPause = await wrongReads(AFTER_MS);

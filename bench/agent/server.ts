@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { serve as serveHono } from '@hono/node-server';
 import { Hono } from 'hono';
 import { startAgent, tcp } from '../../test/support/built/disgover.js';
-import { serve } from '../../test/support/processes/child.js';
+import { serveCalls } from '../../test/support/processes/child.js';
 
 type HttpLimits = NonNullable<Parameters<typeof startAgent>[0]['http']['limits']>;
 
@@ -38,4 +38,4 @@ const calls = {
 
 export type Calls = typeof calls;
 
-serve(async ({ name, given }: { name: keyof Calls; given: never }) => calls[name](given));
+serveCalls(calls);

@@ -1,17 +1,17 @@
 // How soon a list of servers is the same everywhere: after one is registered at an agent, and after that agent is killed.
 
-import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { AgentProcess } from '../../test/support/processes/agent-process.js';
 import { Client } from '../../test/support/processes/http-client.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { gate } from '../../test/support/runs/figures.js';
 
 const PATIENCE_MS = 30_000;
 
 export async function measureSpread({ members }: { members: number }): Promise<readonly Figure[]> {
-  const agents: AgentProcess[] = [];
+  const group = new ProcessGroup();
   try {
-    while (agents.length < members)
-      agents.push(await AgentProcess.start(...(agents[0] ? ['--seed', agents[0].listen] : [])));
+    const agents = await group.startAgents(members);
     const clients = agents.map(({ http }) => new Client(http, 1));
     const [last] = clients.slice(-1);
     await until(clients, async (client) => {
@@ -26,7 +26,7 @@ export async function measureSpread({ members }: { members: number }): Promise<r
     await until(clients, isListed);
     const listedMs = performance.now() - registeredAt;
     const killedAt = performance.now();
-    await agents.at(-1)?.end();
+    await group.kill(agents.at(-1) as AgentProcess);
     await until(clients.slice(0, -1), async (client) => !(await isListed(client)));
     const goneMs = performance.now() - killedAt;
     for (const client of clients) client.close();
@@ -35,7 +35,7 @@ export async function measureSpread({ members }: { members: number }): Promise<r
       { name: 'out of them, once its agent is killed', value: goneMs / 1_000, unit: 's', most: 5 },
     ]);
   } finally {
-    await Promise.all(agents.map((agent) => agent.end()));
+    await group.close();
   }
 }
 

@@ -3,32 +3,32 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { AgentProcess } from '../../test/support/processes/agent-process.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 
 export type Trio = readonly [AgentProcess, AgentProcess, AgentProcess];
 
 /** `tomlOf` gives the configuration file of each. `use` begins when the last one is ready. */
 export async function withTrio<Result>(
   tomlOf: (slot: number) => string,
-  use: (agents: Trio, startAgain: (slot: number) => Promise<AgentProcess>) => Promise<Result>,
+  use: (
+    agents: Trio,
+    group: ProcessGroup,
+    startAgain: (slot: number) => Promise<AgentProcess>,
+  ) => Promise<Result>,
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'disgover-trio-'));
-  const agents: AgentProcess[] = [];
+  const group = new ProcessGroup();
   const fileOf = (slot: number) => join(folder, `${slot}.toml`);
-  const start = async (slot: number) => {
-    const seed = agents[0] ? ['--seed', agents[0].listen] : [];
-    const agent = await AgentProcess.start('--config', fileOf(slot), ...seed);
-    agents[slot] = agent;
-    return agent;
-  };
+  const argsOf = (slot: number) => ['--config', fileOf(slot)];
   try {
-    for (let slot = 0; slot < 3; slot++) {
-      writeFileSync(fileOf(slot), `data_dir = "${slot}"\n${tomlOf(slot)}`);
-      await start(slot);
-    }
-    return await use(agents as unknown as Trio, start);
+    for (let slot = 0; slot < 3; slot++) writeFileSync(fileOf(slot), `data_dir = "${slot}"\n${tomlOf(slot)}`);
+    const agents = (await group.startAgents(3, argsOf)) as unknown as Trio;
+    return await use(agents, group, (slot) =>
+      group.startAgent([...argsOf(slot), '--seed', agents[0].listen]),
+    );
   } finally {
-    await Promise.all(agents.map((agent) => agent.end()));
+    await group.close();
     rmSync(folder, { recursive: true });
   }
 }

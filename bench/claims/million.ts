@@ -3,7 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
-import { Child } from '../../test/support/processes/child.js';
+import type { Child } from '../../test/support/processes/child.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import { cpuMsOf } from '../../test/support/processes/processor-time.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import type { Parameters } from './flags.js';
@@ -18,11 +19,12 @@ const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
 async function measure(actors: number, seed: number) {
   const random = new SeededRandom(seed);
   const count = Math.ceil(actors / NODES);
+  const group = new ProcessGroup();
   const children: Child[] = [];
   const contacts: Contact[] = [];
   const start = async (slot: number) => {
     const seeds = contacts.slice(-1);
-    children[slot] = new Child(new URL('million-node.ts', import.meta.url));
+    children[slot] = group.start(new URL('million-node.ts', import.meta.url));
     contacts[slot] = await ask(children[slot], { type: 'start', seeds });
   };
   const host = (slot: number) => ask(children[slot] as Child, { type: 'host', slot, count });
@@ -51,12 +53,12 @@ async function measure(actors: number, seed: number) {
     const registerMs = cpuMs() - cpuBefore;
     const measured = { registerMs, heapBytes: (await heapBytes()) - heapBefore, missed: await missed() };
     // The successor hosts the actors of the node that is killed.
-    children[0]?.end();
+    await group.kill(children[0] as Child);
     await start(0);
     await host(0);
     return { ...measured, missedAfter: await missed() };
   } finally {
-    for (const child of children) child.end();
+    await group.close();
   }
 }
 

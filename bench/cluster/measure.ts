@@ -2,22 +2,23 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
+import type { RealProcess } from '../../test/support/processes/real-process.js';
 
 export interface MemberProcess {
   /** At which others join. */
   readonly seed: string | undefined;
-  readonly pid: number;
+  readonly process: RealProcess;
   join(seeds: readonly string[]): Promise<void>;
   /** Resolves to when it sees so many members that are in that state, or have come into it, as `Date.now()`. */
   sees(count: number, state: 'alive' | 'dead' | 'left'): Promise<number>;
   leave(): Promise<void>;
-  kill(): void;
 }
 
 export interface MeasuredCluster {
   readonly name: string;
   /** A process that is ready to join. */
-  start(): Promise<MemberProcess>;
+  start(group: ProcessGroup): Promise<MemberProcess>;
 }
 
 /** Milliseconds until the last member has seen it; bytes a second. */
@@ -38,18 +39,19 @@ export async function measure(
   members: number,
   quietSeconds: number,
 ): Promise<Figures> {
+  const group = new ProcessGroup();
   const all: MemberProcess[] = [];
   try {
     const seedsOf = () => all.slice(0, 1).map(({ seed }) => seed as string);
     while (all.length < members - 1) {
-      const member = await cluster.start();
+      const member = await cluster.start(group);
       await member.join(seedsOf());
       all.push(member);
     }
     await seen(all, members - 1, 'alive');
     await sleep(SETTLED_MS);
 
-    const newcomer = await cluster.start();
+    const newcomer = await cluster.start(group);
     const joinMs = await since(() => {
       void newcomer.join(seedsOf());
       return seen(all, members, 'alive');
@@ -68,22 +70,22 @@ export async function measure(
       return seen(all, 1, 'left');
     });
     await sleep(SETTLED_MS);
-    leaving.kill();
+    await group.kill(leaving.process);
 
     const killed = all.pop() as MemberProcess;
     const killMs = await since(() => {
-      killed.kill();
+      void group.kill(killed.process);
       return seen(all, 1, 'dead');
     });
     await sleep(SETTLED_MS);
 
     const freezeMs = await since(() => {
-      process.kill((all.at(-1) as MemberProcess).pid, 'SIGSTOP');
+      group.pause((all.at(-1) as MemberProcess).process);
       return seen(all.slice(0, -1), 2, 'dead');
     });
     return { joinMs, leaveMs, killMs, freezeMs, sentPerSecond: bytes && bytes / quietSeconds / members };
   } finally {
-    for (const member of all) member.kill();
+    await group.close();
   }
 }
 

@@ -1,7 +1,7 @@
 // The program of a member: a node in a process of its own.
 
 import { Disgover, joinCluster, tcp } from '../../test/support/built/disgover.js';
-import { serve } from '../../test/support/processes/child.js';
+import { serveCalls } from '../../test/support/processes/child.js';
 
 const LOOK_MS = 2;
 
@@ -9,6 +9,9 @@ let node: Disgover;
 let cluster: Awaited<ReturnType<typeof joinCluster>>;
 
 const calls = {
+  /** Its answer shows that the process has loaded. */
+  load() {},
+
   /** Resolves to the id of the node once it has the list. */
   async join({ seeds }: { seeds: readonly string[] }) {
     node = await Disgover.start({ transport: tcp({ host: '127.0.0.1', port: 0 }), seeds });
@@ -29,4 +32,4 @@ const calls = {
 
 export type Calls = typeof calls;
 
-serve(async ({ name, given }: { name: keyof Calls; given: never }) => calls[name](given));
+serveCalls(calls);

@@ -1,7 +1,9 @@
 // Agents of Serf, as `serf agent` runs them by default. What an agent sees is read in its log.
 
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { freePort } from '../../test/support/free-port.js';
+import type { ProcessGroup } from '../../test/support/processes/process-group.js';
+import type { RealProcess } from '../../test/support/processes/real-process.js';
 import type { MeasuredCluster, MemberProcess } from './measure.js';
 
 const EVENTS = { alive: 'EventMemberJoin', dead: 'EventMemberFailed', left: 'EventMemberLeave' } as const;
@@ -9,24 +11,23 @@ const EVENTS = { alive: 'EventMemberJoin', dead: 'EventMemberFailed', left: 'Eve
 class Agent implements MemberProcess {
   readonly seed: string;
   readonly #rpc: string;
-  readonly #child: ChildProcess;
+  readonly process: RealProcess;
+  readonly #group: ProcessGroup;
   // What was seen: as many as there are events in the bench.
   readonly #seen: { readonly event: string; readonly at: number }[] = [];
 
-  constructor(name: string, seed: string, rpc: string) {
+  constructor(group: ProcessGroup, name: string, seed: string, rpc: string) {
     this.seed = seed;
     this.#rpc = rpc;
     const args = ['agent', `-node=${name}`, `-bind=${seed}`, `-rpc-addr=${rpc}`, '-log-level=info'];
-    this.#child = spawn('serf', args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    for (const stream of [this.#child.stdout, this.#child.stderr])
+    this.#group = group;
+    this.process = group.startCommand('serf', args);
+    const { stdout, stderr } = this.process.process;
+    for (const stream of [stdout, stderr])
       stream?.on('data', (text: Buffer) => {
         const events = String(text).match(/EventMember\w+/g) ?? [];
         for (const event of events) this.#seen.push({ event, at: Date.now() });
       });
-  }
-
-  get pid(): number {
-    return this.#child.pid as number;
   }
 
   async ready(): Promise<void> {
@@ -35,8 +36,7 @@ class Agent implements MemberProcess {
 
   async join(seeds: readonly string[]): Promise<void> {
     if (seeds.length === 0) return;
-    const joining = spawn('serf', ['join', `-rpc-addr=${this.#rpc}`, ...seeds], { stdio: 'ignore' });
-    await new Promise((resolve) => joining.once('exit', resolve));
+    await this.#group.startCommand('serf', ['join', `-rpc-addr=${this.#rpc}`, ...seeds]).ended;
   }
 
   async sees(count: number, state: keyof typeof EVENTS): Promise<number> {
@@ -48,11 +48,7 @@ class Agent implements MemberProcess {
   }
 
   async leave(): Promise<void> {
-    this.#child.kill('SIGINT');
-  }
-
-  kill(): void {
-    this.#child.kill('SIGKILL');
+    await this.#group.shutDown(this.process, 'SIGINT');
   }
 }
 
@@ -62,9 +58,9 @@ let agents = 0;
 
 export const serfCluster: MeasuredCluster = {
   name: 'serf',
-  async start() {
+  async start(group) {
     const [port, rpcPort] = [await freePort(), await freePort()];
-    const agent = new Agent(`s${++agents}`, `127.0.0.1:${port}`, `127.0.0.1:${rpcPort}`);
+    const agent = new Agent(group, `s${++agents}`, `127.0.0.1:${port}`, `127.0.0.1:${rpcPort}`);
     await agent.ready();
     return agent;
   },

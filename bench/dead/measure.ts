@@ -3,7 +3,8 @@
 
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { shuffle } from '../../test/support/choose.js';
-import { Child } from '../../test/support/processes/child.js';
+import type { Child } from '../../test/support/processes/child.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import { cpuMsOf } from '../../test/support/processes/processor-time.js';
 import { meanOf, type Summary, share, summarize } from '../../test/support/runs/stats.js';
 import { settled } from '../peers/network.js';
@@ -14,7 +15,7 @@ interface DeadParameters {
   readonly nodes: number;
   /** Of the nodes, from 0 to below 1. */
   readonly share: number;
-  readonly dead: keyof typeof SIGNALS;
+  readonly dead: keyof typeof FAULTS;
   readonly finds: number;
   readonly seed: number;
   /** Seconds after which no more finds begin. */
@@ -37,39 +38,31 @@ interface Task {
   readonly where: string;
 }
 
-const SIGNALS = { closed: 'SIGKILL', frozen: 'SIGSTOP' } as const;
+const FAULTS = { closed: 'kill', frozen: 'pause' } as const;
 /** A find that takes longer counts as wrong. */
 const PATIENCE_MS = 10_000;
-const CALL_MS = 120_000;
 const LOOK_MS = 1_000;
 
-class NodeProcess extends Child {
-  call<Name extends keyof Calls>(name: Name, given?: Parameters<Calls[Name]>[0], timeoutMs = CALL_MS) {
-    return this.ask<Awaited<ReturnType<Calls[Name]>>>({ name, given }, timeoutMs);
-  }
-
-  tableSize(): Promise<number> {
-    return this.call('tableSize');
-  }
-}
+type NodeProcess = Child<Calls>;
 
 export async function measure(library: string, parameters: DeadParameters): Promise<DeadResult> {
-  const nodes: NodeProcess[] = [];
+  const group = new ProcessGroup();
   const addresses = new Map<NodeProcess, Address>();
   try {
-    while (nodes.length < parameters.nodes) {
-      const node = new NodeProcess(new URL('program.ts', import.meta.url));
-      nodes.push(node);
+    while (addresses.size < parameters.nodes) {
+      const node = group.start<Calls>(new URL('program.ts', import.meta.url));
       addresses.set(node, await node.call('start', { library, seeds: [...addresses.values()].slice(0, 1) }));
     }
-    await settled(nodes, LOOK_MS);
-    return await findAroundFault(addresses, parameters);
+    const tables = Array.from(addresses.keys(), (node) => ({ tableSize: () => node.call('tableSize') }));
+    await settled(tables, LOOK_MS);
+    return await findAroundFault(group, addresses, parameters);
   } finally {
-    for (const node of nodes) node.end();
+    await group.close();
   }
 }
 
 async function findAroundFault(
+  group: ProcessGroup,
   addresses: ReadonlyMap<NodeProcess, Address>,
   { share: failed, dead, finds, seed, timeout }: DeadParameters,
 ): Promise<DeadResult> {
@@ -90,7 +83,7 @@ async function findAroundFault(
   if (before.right === 0) throw new Error(`none of ${before.count} ids were found`);
   const cpuMs = () => meanOf(alive.map(({ pid }) => cpuMsOf(pid)));
   const cpuMsBefore = cpuMs();
-  for (const node of failing) node.signal(SIGNALS[dead]);
+  for (const node of failing) void group[FAULTS[dead]](node);
   const after = await findAll(tasks.splice(0, count), timeout);
   return { before, after, survivorCpuMs: cpuMs() - cpuMsBefore };
 }

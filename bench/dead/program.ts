@@ -1,6 +1,6 @@
 // The process of one node in `dead`.
 
-import { serve } from '../../test/support/processes/child.js';
+import { serveCalls } from '../../test/support/processes/child.js';
 import { loadLibrary } from '../peers/libraries.js';
 import type { Address, PeerNode } from '../peers/peer.js';
 
@@ -25,4 +25,4 @@ const calls = {
 
 export type Calls = typeof calls;
 
-serve(async ({ name, given }: { name: keyof Calls; given: never }) => calls[name](given));
+serveCalls(calls);

@@ -1,7 +1,7 @@
 // The time from a write at one agent until another agent answers it by DNS.
 
 import { Resolver } from 'node:dns/promises';
-import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Run } from '../../test/support/runs/figures.js';
 import { median } from '../../test/support/runs/stats.js';
 import { until } from '../../test/support/until.js';
@@ -11,11 +11,11 @@ const PATH = '/v1/names/web-1';
 const instanceAt = (host: string) => ({ service: 'web', data: { host, port: 80 } });
 
 export async function measureChanges({ changes }: { changes: number }): Promise<Run> {
-  const { agent: asked, port } = await startDnsAgent();
-  const agents = [asked];
+  const group = new ProcessGroup();
+  const { agent: asked, port } = await startDnsAgent(group);
   try {
-    while (agents.length < 3) agents.push(await AgentProcess.start('--seed', asked.listen));
-    const [, first, second] = agents as [AgentProcess, AgentProcess, AgentProcess];
+    const first = await group.startAgent(['--seed', asked.listen]);
+    const second = await group.startAgent(['--seed', asked.listen]);
     const resolver = new Resolver();
     resolver.setServers([`127.0.0.1:${port}`]);
     const answer = () => resolver.resolve4('web.service.disgover').then(String, ({ code }) => code);
@@ -42,6 +42,6 @@ export async function measureChanges({ changes }: { changes: number }): Promise<
     ]);
     return { figures };
   } finally {
-    await Promise.all(agents.map((agent) => agent.end()));
+    await group.close();
   }
 }

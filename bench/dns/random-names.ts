@@ -1,7 +1,8 @@
 // A flood of unknown names, each of which could cost a lookup in the network.
 
 import { randomUUID } from 'node:crypto';
-import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { AgentProcess } from '../../test/support/processes/agent-process.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Run } from '../../test/support/runs/figures.js';
 import { dnsperf } from './dnsperf.js';
 import { instancesOf, registerAtAgent, type Server, startDnsAgent } from './servers.js';
@@ -16,10 +17,10 @@ const PARTS = 3;
 const instances = instancesOf(1_000, 5);
 
 export async function measureRandomNames({ flood, names }: { flood: number; names: number }): Promise<Run> {
-  const server = await startDnsAgent();
-  const agents = [server.agent];
+  const group = new ProcessGroup();
+  const server = await startDnsAgent(group);
   try {
-    while (agents.length < 3) agents.push(await AgentProcess.start('--seed', server.agent.listen));
+    for (let i = 0; i < 2; i++) await group.startAgent(['--seed', server.agent.listen]);
     await registerAtAgent(server.agent, instances);
     await floodFor(server, names, WARM_UP_SECONDS);
     const [cpuBefore, startedAt] = [server.cpuMs(), performance.now()];
@@ -53,7 +54,7 @@ export async function measureRandomNames({ flood, names }: { flood: number; name
     ];
     return { figures };
   } finally {
-    await Promise.all(agents.map((agent) => agent.end()));
+    await group.close();
   }
 }
 

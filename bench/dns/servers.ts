@@ -2,8 +2,9 @@
 
 import { once } from 'node:events';
 import { freePort } from '../../test/support/free-port.js';
-import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { AgentProcess } from '../../test/support/processes/agent-process.js';
 import { Client } from '../../test/support/processes/http-client.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import { startConsul } from '../lib/consul.js';
 import { launch, type Program } from '../lib/program.js';
 
@@ -21,10 +22,10 @@ export interface Instance {
 }
 
 /** The agent serves the zone `consul.` too, so that all servers get the same queries. */
-export async function startDnsAgent(): Promise<Server & { agent: AgentProcess }> {
+export async function startDnsAgent(group = new ProcessGroup()): Promise<Server & { agent: AgentProcess }> {
   const port = await freePort();
   const zones = ['--dns-zone', 'disgover', '--dns-zone', 'consul'];
-  const agent = await AgentProcess.start('--dns', `127.0.0.1:${port}`, ...zones);
+  const agent = await group.startAgent(['--dns', `127.0.0.1:${port}`, ...zones]);
   return { agent, port, cpuMs: () => agent.cpuMs, end: () => agent.end() };
 }
 

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
-import { cpuMsOf } from '../../test/support/processes/processor-time.js';
+import { RealProcess } from '../../test/support/processes/real-process.js';
 
 export interface Program {
   /** Processor time that it has used, in milliseconds. */
@@ -15,13 +15,6 @@ export interface Program {
 export async function launch(name: string, args: readonly string[]): Promise<Program & { stdout: Readable }> {
   const child = spawn(name, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(child, 'spawn');
-  const ended = once(child, 'exit');
-  return {
-    stdout: child.stdout,
-    cpuMs: () => cpuMsOf(child.pid),
-    async end() {
-      child.kill('SIGKILL');
-      await ended;
-    },
-  };
+  const program = new RealProcess(child);
+  return { stdout: child.stdout, cpuMs: () => program.cpuMs, end: () => program.end() };
 }

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { shuffle } from '../../test/support/choose.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
@@ -14,17 +15,18 @@ const SETTLE_MS = 5_000;
 const AT_ONCE_MS = 2_500;
 
 export async function close({ claims, drawn, seed }: Parameters): Promise<Figure[]> {
+  const group = new ProcessGroup();
   const hosts: HostProcess[] = [];
   try {
     while (hosts.length < NODES) {
-      const host = await HostProcess.spawn();
+      const host = await HostProcess.load(group);
       const seeds = hosts.slice(0, 2);
       hosts.push(host);
       await host.start(seeds);
     }
     const [owner, others] = [hosts.at(-1) as HostProcess, hosts.slice(0, -1)];
     await sleep(SETTLE_MS);
-    await owner.call('own', claims);
+    await owner.child.call('own', claims);
     await sleep(SETTLE_MS);
 
     // Other names for the claims than for the finds, so that neither clears a copy for the other.
@@ -32,7 +34,7 @@ export async function close({ claims, drawn, seed }: Parameters): Promise<Figure
     const [toFind, toClaim] = deal(names, 2) as [string[], string[]];
     const timed = async (call: 'timeFinds' | 'timeClaims', all: readonly string[]) => {
       const hands = deal(all, others.length);
-      return (await Promise.all(others.map((host, i) => host.call(call, hands[i] as string[])))).flat();
+      return (await Promise.all(others.map((host, i) => host.child.call(call, hands[i] as string[])))).flat();
     };
     const closeMs = await owner.close();
     const [finds, taken] = await Promise.all([timed('timeFinds', toFind), timed('timeClaims', toClaim)]);
@@ -53,6 +55,6 @@ export async function close({ claims, drawn, seed }: Parameters): Promise<Figure
       { name: 'slowest claim', value: Math.max(...taken.map(({ ms }) => ms)) / 1_000, unit: 's' },
     ];
   } finally {
-    for (const { child } of hosts) child.end();
+    await group.close();
   }
 }

@@ -32,7 +32,7 @@ export async function deploy(parameters: Parameters): Promise<Figure[]> {
   const { hosts, kills, cut } = parameters;
   const fleet = new Fleet({ ...parameters, processes: 2 * hosts + kills, hasFirewall: cut > 0 });
   try {
-    await fleet.spawnAll();
+    await fleet.loadAll();
     const steps: Step[] = [];
     for (const [name, play] of Object.entries(storyOf(fleet, parameters))) {
       console.error(`deploy: ${name}`);
@@ -53,7 +53,7 @@ export async function deploy(parameters: Parameters): Promise<Figure[]> {
       { name: 'slowest close()', value: fleet.slowestCloseMs / 1_000, unit: 's' },
     ];
   } finally {
-    fleet.end();
+    await fleet.end();
   }
 }
 

@@ -1,17 +1,18 @@
-// The processes of `deploy` and `quorum`: they join, close, are killed and are cut off while they keep their journals.
+// The hosts of `deploy` and `quorum`: which of them serve, what they claim and find, and their journals.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { shuffle } from '../../test/support/choose.js';
-import { type Cut, Firewall, type Side } from '../../test/support/processes/firewall.js';
+import type { Cut } from '../../test/support/processes/firewall.js';
+import { loopbackHosts, ProcessGroup } from '../../test/support/processes/process-group.js';
 import { machineTime } from '../lib/machine-time.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
 import { HostProcess } from './host-process.js';
-import { type Journal, runningIn } from './journal.js';
+import { type Journal, journalOf, runningIn } from './journal.js';
 
 const SEEDS = 3;
 /** After each step, this many drawn names are found, and as many others are claimed. */
@@ -21,7 +22,6 @@ const IN_FLIGHT = 256;
 
 export interface Member {
   readonly process: HostProcess;
-  readonly side: Side;
   readonly journal: string;
   killedAt?: number;
 }
@@ -40,8 +40,8 @@ export class Fleet {
   readonly #options: FleetOptions;
   readonly #names: readonly string[];
   readonly #random: SeededRandom;
-  readonly #sides: readonly Side[];
-  readonly #firewall: Firewall | undefined;
+  readonly #hosts: readonly string[];
+  readonly #group: ProcessGroup;
   readonly #members: Member[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), 'disgover-owners-'));
   #added = 0;
@@ -51,12 +51,8 @@ export class Fleet {
     this.#options = options;
     this.#names = namesOf(actors);
     this.#random = new SeededRandom(seed);
-    this.#sides = Array.from({ length: processes }, (_, i) => ({
-      gid: 50_000 + i,
-      host: `127.0.1.${i + 1}`,
-    }));
-    this.#firewall = hasFirewall ? new Firewall(this.#sides) : undefined;
-    if (hasFirewall) Firewall.giveSources(this.#sides);
+    this.#hosts = hasFirewall ? loopbackHosts(processes) : [];
+    this.#group = new ProcessGroup({ hosts: this.#hosts, hasOwnSources: true });
   }
 
   get journals(): Journal[] {
@@ -74,12 +70,11 @@ export class Fleet {
   }
 
   /** Starts all processes of the story. Beside busy nodes, each would need many seconds to load. */
-  async spawnAll(): Promise<void> {
-    for (const side of this.#sides) {
-      const journal = join(this.#folder, side.host);
+  async loadAll(): Promise<void> {
+    for (let i = 0; i < this.#options.processes; i++) {
+      const journal = join(this.#folder, `${i}.journal`);
       writeFileSync(journal, '');
-      // Only a firewall needs the group and the address, and only root may set the group.
-      this.#members.push({ process: await HostProcess.spawn(this.#firewall && side), side, journal });
+      this.#members.push({ process: await HostProcess.load(this.#group, this.#hosts[i]), journal });
     }
   }
 
@@ -94,7 +89,7 @@ export class Fleet {
         this.some(SEEDS).map((member) => member.process),
         quorum,
       );
-      await process.call('work', { journal, actors, rate, leaseMs: lease, seed });
+      await process.child.call('work', { journal, actors, rate, leaseMs: lease, seed });
     };
     await Promise.all(added.map(start));
     this.serving = [...this.serving, ...added];
@@ -110,7 +105,7 @@ export class Fleet {
 
   kill(victim: Member): void {
     this.serving = this.serving.filter((member) => member !== victim);
-    victim.process.child.end();
+    void this.#group.kill(victim.process.child);
     victim.killedAt = machineTime();
   }
 
@@ -125,18 +120,18 @@ export class Fleet {
   /** Separates these hosts from the others for `ms`, and waits for the work that starts then. */
   async whileCutOff(
     victims: readonly Member[],
-    how: Cut,
+    how: Cut['how'],
     ms: number,
     work: (others: readonly Member[]) => Promise<unknown>,
   ): Promise<void> {
-    const firewall = this.#firewall as Firewall;
     const others = this.serving.filter((member) => !victims.includes(member));
-    const sidesOf = (members: readonly Member[]) => members.map(({ side }) => side);
-    const { dropped } = firewall;
-    firewall.cut(sidesOf(victims), sidesOf(others), how);
-    firewall.cut(sidesOf(others), sidesOf(victims), how);
-    await Promise.all([work(others), sleep(ms).then(() => firewall.heal())]);
-    if (firewall.dropped === dropped) throw new Error('the firewall has stopped no packet');
+    const { dropped } = this.#group;
+    const heal = this.#group.cutOff(
+      victims.map(({ process }) => process.host),
+      { how },
+    );
+    await Promise.all([work(others), sleep(ms).then(heal)]);
+    if (this.#group.dropped === dropped) throw new Error('the firewall has stopped no packet');
   }
 
   /** These hosts claim each name that runs nowhere. */
@@ -153,22 +148,16 @@ export class Fleet {
     await Promise.all([spread(this.serving, 'findAll', toFind), spread(this.serving, 'claimAll', toClaim)]);
   }
 
-  end(): void {
-    for (const { process } of this.#members) process.child.end();
+  async end(): Promise<void> {
+    await this.#group.close();
     rmSync(this.#folder, { recursive: true, force: true });
   }
-}
-
-export function journalOf({ journal, killedAt }: Member): Journal {
-  // The text after the last line break is empty, or is being written.
-  const lines = readFileSync(journal, 'utf8').split('\n').slice(0, -1);
-  return { entries: lines.map((line) => JSON.parse(line)), killedAt };
 }
 
 async function spread(members: readonly Member[], call: 'claimAll' | 'findAll', names: readonly string[]) {
   const hands = deal(names, members.length);
   const width = Math.ceil(IN_FLIGHT / members.length);
   await Promise.all(
-    members.map(({ process }, i) => process.call(call, { names: hands[i] as string[], width })),
+    members.map(({ process }, i) => process.child.call(call, { names: hands[i] as string[], width })),
   );
 }

@@ -3,52 +3,46 @@
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Contact } from '../../src/index.js';
 import { bundled } from '../../test/support/bundled.js';
-import { Child, CROWDED } from '../../test/support/processes/child.js';
-import type { Side } from '../../test/support/processes/firewall.js';
+import { type Child, CROWDED } from '../../test/support/processes/child.js';
+import type { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Calls } from './program.js';
 
-const CALL_MS = 300_000;
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 export class HostProcess {
-  readonly child: Child;
-  readonly #host: string;
+  readonly child: Child<Calls>;
+  readonly #group: ProcessGroup;
+  readonly host: string;
   /** Set by `start`. */
   contact!: Contact;
 
-  private constructor(child: Child, host: string) {
+  private constructor(group: ProcessGroup, child: Child<Calls>, host: string) {
+    this.#group = group;
     this.child = child;
-    this.#host = host;
+    this.host = host;
   }
 
-  /** Resolves to a process that has loaded the package. `side`: how a firewall knows it. */
-  static async spawn(side?: Side): Promise<HostProcess> {
+  /** Resolves to a process that has loaded the package. */
+  static async load(group: ProcessGroup, host = '127.0.0.1'): Promise<HostProcess> {
     // Dozens of processes that compile their sources would starve the nodes that already run.
     const program = await bundled(fileURLToPath(new URL('program.ts', import.meta.url)));
-    const host = new HostProcess(
-      new Child(pathToFileURL(program), [], side?.gid, CROWDED),
-      side?.host ?? '127.0.0.1',
-    );
-    await host.call('load', { folder: root });
-    return host;
+    const child = group.start<Calls>(pathToFileURL(program), { host, nodeFlags: CROWDED });
+    await child.call('load', { folder: root });
+    return new HostProcess(group, child, host);
   }
 
   async start(seeds: readonly HostProcess[], quorum?: number): Promise<void> {
-    this.contact = await this.call('start', {
-      host: this.#host,
+    this.contact = await this.child.call('start', {
+      host: this.host,
       seeds: seeds.map(({ contact }) => contact),
       quorum,
     });
   }
 
-  call<Name extends keyof Calls>(call: Name, given: Parameters<Calls[Name]>[0]) {
-    return this.child.ask<Awaited<ReturnType<Calls[Name]>>>({ call, given }, CALL_MS);
-  }
-
   /** Closes the node and ends the process. Resolves to the milliseconds that `close()` took. */
   async close(): Promise<number> {
-    const ms = await this.call('close', undefined);
-    this.child.end();
+    const ms = await this.child.call('close');
+    void this.#group.kill(this.child);
     return ms;
   }
 }

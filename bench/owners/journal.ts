@@ -1,5 +1,7 @@
 // What each host has done, on one clock, and the faults that the journals of all hosts show together.
 
+import { readFileSync } from 'node:fs';
+
 export type Entry = { readonly name: string; readonly at: number } & (
   | { readonly type: 'started' | 'claim rejected' }
   /** `lost`: the host has neither released the name nor closed. */
@@ -89,4 +91,11 @@ function firstOfEachName(faults: readonly Fault[]): Fault[] {
   const first = new Map<string, Fault>();
   for (const { name, at } of faults) if (!first.has(name)) first.set(name, { name, at });
   return [...first.values()];
+}
+
+/** Reads the file that a host's process writes. */
+export function journalOf(host: { readonly journal: string; readonly killedAt?: number }): Journal {
+  // The text after the last line break is empty, or is being written.
+  const lines = readFileSync(host.journal, 'utf8').split('\n').slice(0, -1);
+  return { entries: lines.map((line) => JSON.parse(line)), killedAt: host.killedAt };
 }

@@ -4,7 +4,7 @@ import { openSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact, Disgover } from '../../src/index.js';
 import { exportsOf } from '../../test/support/built/released.js';
-import { serve } from '../../test/support/processes/child.js';
+import { serveCalls } from '../../test/support/processes/child.js';
 import { machineTime } from '../lib/machine-time.js';
 import { ActorHost } from './actor-host.js';
 import { forEach, namesOf, own, REPLICAS } from './claims.js';
@@ -92,4 +92,4 @@ const calls = {
 
 export type Calls = typeof calls;
 
-serve(({ call, given }: { call: keyof Calls; given: never }) => calls[call](given));
+serveCalls(calls);

@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figure } from '../../test/support/runs/figures.js';
 import type { Parameters } from './flags.js';
-import { Fleet, journalOf, type Member } from './fleet.js';
-import { judge, runningIn } from './journal.js';
+import { Fleet, type Member } from './fleet.js';
+import { journalOf, judge, runningIn } from './journal.js';
 
 const HOSTS = 5;
 const QUORUM = 3;
@@ -26,7 +26,7 @@ export async function quorum(parameters: Parameters): Promise<Figure[]> {
   const partitionMs = 1_000 * parameters.partition;
   const figures: Figure[] = [];
   try {
-    await fleet.spawnAll();
+    await fleet.loadAll();
     await fleet.add(1);
     await fleet.add(HOSTS - 1);
     for (const how of ['drop', 'reject'] as const) {
@@ -60,6 +60,6 @@ export async function quorum(parameters: Parameters): Promise<Figure[]> {
       { name: 'activations', value: activations, unit: '' },
     ];
   } finally {
-    fleet.end();
+    await fleet.end();
   }
 }

@@ -61,7 +61,4 @@ async function start({ label, seed, drainMs }: Start): Promise<void> {
   });
 }
 
-// A command without a label gets no answer. The parent sends it to wait for the end of this process.
-serve((command: Start | { readonly label?: undefined }) =>
-  command.label === undefined ? new Promise(() => {}) : start(command),
-);
+serve(start);

@@ -1,7 +1,8 @@
 // Three instance processes, and their restarts.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Child } from '../../test/support/processes/child.js';
+import type { Child } from '../../test/support/processes/child.js';
+import { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Start } from './instance.js';
 
 export const LABELS = ['a', 'b', 'c'];
@@ -15,6 +16,7 @@ export interface Kill {
 
 export class Instances {
   readonly kills: Kill[] = [];
+  readonly group = new ProcessGroup();
   readonly #children = new Map<string, Child>();
   readonly #start: Omit<Start, 'label'>;
 
@@ -23,30 +25,23 @@ export class Instances {
   }
 
   async start(label: string): Promise<void> {
-    const child = new Child(new URL('instance.ts', import.meta.url));
+    const child = this.group.start(new URL('instance.ts', import.meta.url));
     this.#children.set(label, child);
     await child.ask({ ...this.#start, label }, TIMEOUT_MS);
   }
 
   /** Restarts the instances in turn, and lets all three serve for `pauseMs` before each restart. */
-  async restart(signals: readonly NodeJS.Signals[], pauseMs: number): Promise<void> {
-    for (const [i, signal] of signals.entries()) {
+  async restart(endings: readonly ('shutDown' | 'kill')[], pauseMs: number): Promise<void> {
+    for (const [i, how] of endings.entries()) {
       await sleep(pauseMs);
       const label = LABELS[i % LABELS.length] as string;
       const child = this.#children.get(label) as Child;
       const kill = { from: performance.now(), to: Number.POSITIVE_INFINITY };
-      if (signal === 'SIGKILL') this.kills.push(kill);
-      process.kill(child.pid, signal);
-      await child.ask({}, TIMEOUT_MS).catch(({ message }: Error) => {
-        if (!message.startsWith('ended')) throw new Error(`${label} does not end at ${signal}`);
-      });
+      if (how === 'kill') this.kills.push(kill);
+      await this.group[how](child);
       kill.to = performance.now();
       await this.start(label);
     }
     await sleep(pauseMs);
-  }
-
-  end(): void {
-    for (const child of this.#children.values()) child.end();
   }
 }

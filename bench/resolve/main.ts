@@ -90,7 +90,7 @@ export async function measure(options: Options) {
     };
   } finally {
     for (const names of Object.values(resolvers)) names.close();
-    instances.end();
+    await instances.group.close();
     await agent.close();
   }
 }
@@ -107,8 +107,8 @@ async function restart(resolvers: Resolvers, instances: Instances, { restarts, p
   const stop = new AbortController();
   const outcomes = Promise.all(ways.map((way) => load(way, callers, instances.kills, stop.signal)));
   try {
-    const signals = (['SIGTERM', 'SIGKILL'] as const).flatMap((signal) => Array(restarts).fill(signal));
-    await instances.restart(signals, pause);
+    const endings = (['shutDown', 'kill'] as const).flatMap((how) => Array(restarts).fill(how));
+    await instances.restart(endings, pause);
   } finally {
     stop.abort();
     await outcomes;

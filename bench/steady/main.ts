@@ -37,7 +37,7 @@ type Parameters = Given<typeof flags>;
 
 /** A version of the package, in a process of its own. */
 class Version extends Child {
-  call<Name extends keyof Commands>(name: Name, ...given: globalThis.Parameters<Commands[Name]>) {
+  command<Name extends keyof Commands>(name: Name, ...given: globalThis.Parameters<Commands[Name]>) {
     return this.ask<Awaited<ReturnType<Commands[Name]>>>({ name, given }, STEP_MS);
   }
 }
@@ -65,8 +65,8 @@ async function calls(
   versions: readonly Version[],
   { calls: count, rounds }: Parameters,
 ): Promise<string[][]> {
-  const trips = await Promise.all(versions.map((version) => version.call('roundTrips')));
-  await Promise.all(versions.map((version) => version.call('start')));
+  const trips = await Promise.all(versions.map((version) => version.command('roundTrips')));
+  await Promise.all(versions.map((version) => version.command('start')));
   const others = await startOthers();
   const samples = new Map<string, Cost[]>();
   try {
@@ -77,7 +77,7 @@ async function calls(
       for (const width of WIDTHS) {
         for (const call of CALLS)
           for (const [i, version] of versions.entries())
-            add(`${call} ${width} ${i}`, await version.call('measure', call, width, count));
+            add(`${call} ${width} ${i}`, await version.command('measure', call, width, count));
         for (const [name, measure] of Object.entries(others.calls))
           add(`${name} ${width}`, await measure(width, count));
       }
@@ -114,16 +114,16 @@ async function calls(
 }
 
 const idle = (versions: readonly Version[], { claims }: Parameters) =>
-  inTurn(versions, (version) => version.call('idle', claims));
+  inTurn(versions, (version) => version.command('idle', claims));
 
 const ended = (versions: readonly Version[], { actors }: Parameters) =>
-  inTurn(versions, (version) => version.call('ended', actors));
+  inTurn(versions, (version) => version.command('ended', actors));
 
 const crash = (versions: readonly Version[], { names, replicas }: Parameters) =>
-  inTurn(versions, (version) => version.call('crash', names, replicas));
+  inTurn(versions, (version) => version.command('crash', names, replicas));
 
 const former = (versions: readonly Version[], parameters: Parameters) =>
-  inTurn(versions, (version) => version.call('former', parameters.former));
+  inTurn(versions, (version) => version.command('former', parameters.former));
 
 /** `measure` resolves to figures by their titles. */
 async function inTurn(

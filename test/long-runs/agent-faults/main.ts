@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chooser } from '../../support/choose.js';
-import { Firewall } from '../../support/processes/firewall.js';
 import { enterNamespace } from '../../support/processes/namespace.js';
 import { gate } from '../../support/runs/figures.js';
 import { file, type Given, integer, seed } from '../../support/runs/flags.js';
@@ -30,14 +29,12 @@ const WAITS_MS = [0, 0, 0, 0, 5, 5, 50, 50, 300, 1_000];
 export async function run(given: Given<typeof flags>): Promise<void> {
   if (!enterNamespace()) return;
   const scene = new RealScene(given.members, mkdtempSync(join(tmpdir(), 'disgover-faults-')));
-  const firewall = new Firewall(scene.machines);
   const judge = new Judge(scene);
-  let counts = scene.tally;
+  const counts = scene.tally;
   try {
-    await play(given, scene, firewall, judge);
-    counts = { ...counts };
+    await play(given, scene, judge);
   } finally {
-    await Promise.all(scene.machines.map((machine) => machine.stop()));
+    await scene.processes.close();
     scene.targets.close();
     writeFileSync(join(scene.folder, 'story.txt'), `${scene.story.join('\n')}\n`);
   }
@@ -46,7 +43,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
     { name: 'acknowledged writes', value: counts.acknowledged, unit: '', least: 1 },
     { name: 'writes without an answer', value: counts.unknown, unit: '' },
     { name: 'kills', value: counts.kills, unit: '' },
-    { name: 'packets that partitions dropped', value: firewall.dropped, unit: '' },
+    { name: 'packets that partitions dropped', value: scene.processes.dropped, unit: '' },
     { name: 'pauses for a comparison', value: judge.settleMs.length, unit: '' },
     { name: 'names compared in them', value: judge.compared.all, unit: '' },
     { name: 'of them with one right outcome', value: judge.compared.exact, unit: '' },
@@ -62,9 +59,9 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   else console.error(`the story, the logs and the data directories are in ${scene.folder}`);
 }
 
-async function play(given: Given<typeof flags>, scene: RealScene, firewall: Firewall, judge: Judge) {
+async function play(given: Given<typeof flags>, scene: RealScene, judge: Judge) {
   const settle = async () => {
-    heal({ scene, firewall });
+    heal({ scene });
     await Promise.all(scene.machines.map((machine) => machine.start()));
     await judge.afterHealing();
   };
@@ -75,7 +72,7 @@ async function play(given: Given<typeof flags>, scene: RealScene, firewall: Fire
     const choose = chooser((1_000_003 * given.seed + index) % 2 ** 32);
     const waitMs = choose(WAITS_MS);
     try {
-      await choose(steps)({ scene, firewall, choose, value: FIRST_VALUE + index });
+      await choose(steps)({ scene, choose, value: FIRST_VALUE + index });
     } catch (error) {
       if (!(error instanceof AssertionError)) throw error;
       judge.report(['answer', `step ${index}: ${error.message}`]);

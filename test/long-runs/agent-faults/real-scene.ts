@@ -8,13 +8,13 @@ import { historyOf } from '../../histories/agents/history.js';
 import { AgentScene } from '../../histories/agents/scene.js';
 import { checksOf } from '../../histories/agents/writes.js';
 import { Machine } from '../../support/agent-machines.js';
-import { AgentProcess } from '../../support/processes/agent-process.js';
+import type { AgentProcess } from '../../support/processes/agent-process.js';
 import { CheckTargets } from '../../support/processes/check-targets.js';
-
-const FIRST_GID = 20_000;
+import { ProcessGroup } from '../../support/processes/process-group.js';
 
 export class RealScene extends AgentScene {
   readonly machines: readonly RealMachine[];
+  readonly processes: ProcessGroup;
   readonly targets = new CheckTargets();
   /** Has the data directories and the notices of the agents. */
   readonly folder: string;
@@ -27,6 +27,7 @@ export class RealScene extends AgentScene {
     this.folder = folder;
     this.machines = Array.from({ length: members }, (_, slot) => new RealMachine(this, slot));
     this.world.machines.push(...this.machines);
+    this.processes = new ProcessGroup({ hosts: this.machines.map(({ host }) => host) });
   }
 
   override get now(): number {
@@ -43,7 +44,6 @@ export class RealScene extends AgentScene {
 }
 
 export class RealMachine extends Machine {
-  readonly gid: number;
   // The steps cannot read the list of another process at once. The model then allows both outcomes for a standby.
   override cluster = { get: () => undefined } as unknown as Cluster;
   readonly #scene: RealScene;
@@ -54,7 +54,6 @@ export class RealMachine extends Machine {
   constructor(scene: RealScene, slot: number) {
     super(scene.world, slot, 'agent');
     this.#scene = scene;
-    this.gid = FIRST_GID + slot;
     // Below the ports of the checks.
     this.port = 900;
   }
@@ -74,14 +73,14 @@ export class RealMachine extends Machine {
   }
 
   async #launch(): Promise<void> {
-    const { machines, folder } = this.#scene;
+    const { machines, folder, processes } = this.#scene;
     const seeds = machines.flatMap((other) => (other === this ? [] : ['--seed', other.address]));
     const data = join(folder, String(this.slot));
     const stderr = openSync(`${data}.log`, 'a');
     const args = ['--data', data, '--log-level', 'info', ...seeds];
-    this.#process = await AgentProcess.launch({ listen: this.address, gid: this.gid, stderr }, args).finally(
-      () => closeSync(stderr),
-    );
+    this.#process = await processes
+      .startAgent(args, { listen: this.address, host: this.host, stderr })
+      .finally(() => closeSync(stderr));
     this.disk.fault = undefined;
     this.isUp = true;
     this.#scene.note(this, 'has started');
@@ -92,19 +91,20 @@ export class RealMachine extends Machine {
     this.isUp = false;
     this.#scene.note(this, how);
     if (how !== 'close') this.#scene.tally.kills++;
-    await this.#process?.end(how === 'close' ? 'SIGTERM' : 'SIGKILL');
+    if (this.#process) await this.#scene.processes[how === 'close' ? 'shutDown' : 'kill'](this.#process);
     this.#started = undefined;
     if (how !== 'close') this.#scene.model.forget(this.slot);
   }
 
   override pause(): () => void {
-    const set = (isPaused: boolean) => {
-      this.#isPaused = isPaused;
-      this.#process?.signal(isPaused ? 'SIGSTOP' : 'SIGCONT');
-      this.#scene.note(this, isPaused ? 'pauses' : 'continues');
+    const resume = this.#scene.processes.pause(this.#process as AgentProcess);
+    this.#isPaused = true;
+    this.#scene.note(this, 'pauses');
+    return () => {
+      resume();
+      this.#isPaused = false;
+      this.#scene.note(this, 'continues');
     };
-    set(true);
-    return () => set(false);
   }
 
   override async ask(...request: Parameters<Machine['ask']>): ReturnType<Machine['ask']> {

@@ -4,12 +4,10 @@ import { beginOutage } from '../../histories/agents/changes.js';
 import { names } from '../../histories/agents/history.js';
 import { writes } from '../../histories/agents/writes.js';
 import type { Choose } from '../../support/choose.js';
-import type { Firewall } from '../../support/processes/firewall.js';
 import type { RealScene } from './real-scene.js';
 
 export interface Step {
   readonly scene: RealScene;
-  readonly firewall: Firewall;
   readonly choose: Choose;
   /** A number that no other step has. It is also the port of a TCP check. */
   readonly value: number;
@@ -63,21 +61,23 @@ function pause(step: Step): void {
   if (machine !== undefined) step.scene.repairs.push(beginOutage(step.scene, machine, true), machine.pause());
 }
 
-function partition({ scene, firewall, choose }: Step): void {
+function partition({ scene, choose }: Step): void {
   const { machines } = scene;
   const from = [...new Set([choose(machines), choose(machines)].slice(choose([0, 1])))];
   const others = machines.filter((machine) => !from.includes(machine));
   const to = choose([others, others, [choose(others)]]);
   const isOneWay = choose([false, false, true]);
-  firewall.cut(from, to);
-  if (!isOneWay) firewall.cut(to, from);
+  scene.processes.cutOff(
+    from.map(({ host }) => host),
+    { from: to.map(({ host }) => host), onlyDials: isOneWay },
+  );
   const [a, b] = [from, to].map((side) => side.map(({ slot }) => slot));
   scene.note(undefined, `cut ${a} ${isOneWay ? '→' : '↔'} ${b}`);
 }
 
-export function heal({ scene, firewall }: Pick<Step, 'scene' | 'firewall'>): void {
+export function heal({ scene }: Pick<Step, 'scene'>): void {
   scene.note(undefined, 'links and processes work again');
-  firewall.heal();
+  scene.processes.heal();
   for (const repair of scene.repairs.splice(0)) repair();
 }
 

@@ -11,7 +11,7 @@ import { choices, file, type Given, integer, seed, text } from '../../support/ru
 import { record } from '../../support/runs/results.js';
 import { runClients } from './clients.js';
 import { runMixed } from './mixed.js';
-import { type Member, Trio } from './mixed-cluster.js';
+import { type Member, MixedCluster } from './mixed-cluster.js';
 import { populate, type Replacement, replace } from './rolling.js';
 
 const names = ['folders', 'rolling'] as const;
@@ -51,7 +51,7 @@ async function openFolders({ old }: Packages, { folders, seed }: Given<typeof fl
 }
 
 async function roll(packages: Packages, scratch: string) {
-  const trio = new Trio(packages, scratch);
+  const cluster = new MixedCluster(packages, scratch);
   const wrong = { reads: new Set<string>(), cases: new Set<string>(), clients: new Set<string>() };
   const reportTo = (texts: Set<string>) => (text: string) => {
     if (!texts.has(text)) console.error(`WRONG: ${text}`);
@@ -60,22 +60,22 @@ async function roll(packages: Packages, scratch: string) {
   const replacements: Replacement[] = [];
   let [cases, pairs] = [0, 0];
   try {
-    await trio.startAll();
-    await populate(trio);
-    const [first, second, third] = trio.members as [Member, Member, Member];
-    const upgrade = async (member: Member, signal: 'SIGKILL' | 'SIGTERM') =>
-      replacements.push(await replace(trio, member, signal, reportTo(wrong.reads)));
-    await upgrade(first, 'SIGTERM');
+    await cluster.startAll();
+    await populate(cluster);
+    const [first, second, third] = cluster.members as [Member, Member, Member];
+    const upgrade = async (member: Member, how: 'kill' | 'shutDown') =>
+      replacements.push(await replace(cluster, member, how, reportTo(wrong.reads)));
+    await upgrade(first, 'shutDown');
     pairs += await runClients(packages, [first, third], reportTo(wrong.clients));
-    cases += await runMixed(trio, reportTo(wrong.cases));
-    await upgrade(second, 'SIGKILL');
-    cases += await runMixed(trio, reportTo(wrong.cases));
-    await upgrade(third, 'SIGKILL');
+    cases += await runMixed(cluster, reportTo(wrong.cases));
+    await upgrade(second, 'kill');
+    cases += await runMixed(cluster, reportTo(wrong.cases));
+    await upgrade(third, 'kill');
     // The first agent has met old members only, and now starts from its migrated folder.
-    await upgrade(first, 'SIGKILL');
+    await upgrade(first, 'kill');
   } finally {
-    await Promise.all(trio.members.map((member) => trio.stop(member)));
-    trio.targets.close();
+    await cluster.group.close();
+    cluster.targets.close();
   }
   const awayMs = Math.max(...replacements.map(({ awayMs }) => awayMs));
   return gate('rolling / three agents of the earlier release', [

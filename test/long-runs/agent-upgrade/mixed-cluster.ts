@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mainOf, type Packages, type Version } from '../../support/built/released.js';
 import { freePort } from '../../support/free-port.js';
-import { AgentProcess } from '../../support/processes/agent-process.js';
+import type { AgentProcess } from '../../support/processes/agent-process.js';
 import { CheckTargets } from '../../support/processes/check-targets.js';
+import { ProcessGroup } from '../../support/processes/process-group.js';
 
 const PATIENCE_MS = 30_000;
 
@@ -29,10 +30,11 @@ export async function valuesAt(agent: AgentProcess): Promise<Set<number>> {
   return new Set(contacts.map(({ data }) => (data.port ?? data.last_update) as number));
 }
 
-export class Trio {
+export class MixedCluster {
   readonly members: Member[] = [];
   /** All that must be listed, by name. Nothing else may be. */
   readonly expected = new Map<string, Entry>();
+  readonly group = new ProcessGroup();
   readonly targets = new CheckTargets();
   readonly packages: Packages;
   readonly #folder: string;
@@ -61,7 +63,7 @@ export class Trio {
       other !== member && other.agent ? ['--seed', other.listen] : [],
     );
     const args = ['--data', join(this.#folder, `agent-${slot}`), ...seeds];
-    const agent = await AgentProcess.launch({ main: mainOf(this.packages[version]), listen }, args);
+    const agent = await this.group.startAgent(args, { main: mainOf(this.packages[version]), listen });
     try {
       const isReady = await holdsSoon(async () => (await agent.ask('GET', '/v1/health')).status === 200);
       if (!isReady) throw new Error(`agent ${slot} is not ready`);
@@ -70,10 +72,10 @@ export class Trio {
     }
   }
 
-  async stop(member: Member, signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
+  async stop(member: Member, how: 'kill' | 'shutDown'): Promise<void> {
     const { agent } = member;
     member.agent = undefined;
-    await agent?.end(signal);
+    if (agent) await this.group[how](agent);
   }
 
   /** @throws Error if the agent refuses. */

@@ -4,67 +4,62 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { bundled } from '../../support/bundled.js';
-import { Child } from '../../support/processes/child.js';
+import type { Child } from '../../support/processes/child.js';
+import { ProcessGroup } from '../../support/processes/process-group.js';
+import type { Repair } from '../../support/simulated-group.js';
 import type { Operation } from './operations.js';
 import type { Calls, Store } from './program.js';
 
-/** Longer than any call waits by itself, and than a process takes to start on a busy machine. */
-const PATIENCE_MS = 60_000;
 const LOOK_MS = 20;
 const COUNT = 3;
 const PROGRAM = fileURLToPath(new URL('program.ts', import.meta.url));
 
 export class Controllers {
+  readonly #group: ProcessGroup;
   readonly #store: Store;
-  readonly #children: Child[] = [];
-  /** Places of those that are killed, and not started again yet. */
+  readonly #children: Child<Calls>[] = [];
+  /** The controllers that were killed, and have not restarted yet. */
   readonly #gone = new Set<number>();
   readonly operations: Operation[] = [];
   readonly #end = new AbortController();
   readonly #clients: Promise<void>[] = [];
 
-  private constructor(store: Store) {
+  private constructor(group: ProcessGroup, store: Store) {
+    this.#group = group;
     this.#store = store;
   }
 
-  /** Resolves when one of them leads. */
-  static async start(store: Store): Promise<Controllers> {
-    const controllers = new Controllers(store);
-    await Promise.all(Array.from({ length: COUNT }, (_, i) => controllers.startOne(i)));
-    await controllers.leader();
-    return controllers;
+  /** Runs the scenario once a controller leads, and then ends all controllers and clients. */
+  static run<Result>(store: Store, scenario: (controllers: Controllers) => Promise<Result>): Promise<Result> {
+    return new ProcessGroup().run(async (group) => {
+      const controllers = new Controllers(group, store);
+      await Promise.all(Array.from({ length: COUNT }, (_, i) => controllers.start(i)));
+      await controllers.leader();
+      return scenario(controllers).finally(() => controllers.#end.abort());
+    });
   }
 
-  async startOne(i: number): Promise<void> {
-    const child = new Child(pathToFileURL(await bundled(PROGRAM)));
+  async start(i: number): Promise<void> {
+    const child = this.#group.start<Calls>(pathToFileURL(await bundled(PROGRAM)));
     this.#children[i] = child;
-    await child.ask({ name: 'start', given: { name: `controller ${i}`, store: this.#store } }, PATIENCE_MS);
+    await child.call('start', { name: `controller ${i}`, store: this.#store });
     this.#gone.delete(i);
-  }
-
-  /** @throws Error with what the call threw, or how the process ended. */
-  ask<Name extends keyof Calls>(
-    i: number,
-    name: Name,
-    given?: Parameters<Calls[Name]>[0],
-  ): Promise<Awaited<ReturnType<Calls[Name]>>> {
-    return (this.#children[i] as Child).ask({ name, given }, PATIENCE_MS);
   }
 
   kill(i: number): void {
     this.#gone.add(i);
-    this.#children[i]?.end();
+    void this.#group.kill(this.#at(i));
   }
 
-  signal(i: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
-    process.kill((this.#children[i] as Child).pid, signal);
+  pause(i: number): Repair {
+    return this.#group.pause(this.#at(i));
   }
 
-  /** Resolves to one that leads. `but`: one that is gone, or stopped. */
+  /** Waits for a leader. `but` is a killed or paused controller, which is not asked. */
   async leader(but?: number): Promise<number> {
     const others = [...Array(COUNT).keys()].filter((i) => i !== but);
     for (const until = performance.now() + 60_000; performance.now() < until; await sleep(LOOK_MS)) {
-      const states = await Promise.all(others.map((i) => this.ask(i, 'status')));
+      const states = await Promise.all(others.map((i) => this.#at(i).call('status')));
       const leader = others[states.findIndex(({ isLeader }) => isLeader)];
       if (leader !== undefined) return leader;
     }
@@ -75,13 +70,13 @@ export class Controllers {
   async until(state: 'normal' | 'degraded'): Promise<number> {
     const from = performance.now();
     for (; performance.now() < from + 60_000; await sleep(LOOK_MS)) {
-      const states = await Promise.all(this.#children.map((_child, i) => this.ask(i, 'status')));
+      const states = await Promise.all(this.#children.map((_child, i) => this.#at(i).call('status')));
       if (states.every((one) => one.state === state)) return performance.now() - from;
     }
     return Number.NaN;
   }
 
-  /** Each asks one controller after the other, until `settle`. A third of what they ask is reads. */
+  /** The clients append and read until `settle`. `pauseMs` is the mean pause between two calls of a client. */
   addClients(count: number, seed: number, pauseMs = 0): void {
     for (let client = 0; client < count; client++)
       this.#clients.push(this.#run(client, new SeededRandom(seed + client), pauseMs));
@@ -93,15 +88,15 @@ export class Controllers {
     await Promise.all(this.#clients);
     for (const until = performance.now() + 60_000; ; ) {
       try {
-        return await this.ask(await this.leader(), 'all');
+        return await this.#at(await this.leader()).call('all');
       } catch (fault) {
         if (performance.now() > until) throw fault;
       }
     }
   }
 
-  close(): void {
-    for (const child of this.#children) child.end();
+  #at(i: number): Child<Calls> {
+    return this.#children[i] as Child<Calls>;
   }
 
   async #run(client: number, random: SeededRandom, pauseMs: number): Promise<void> {
@@ -115,8 +110,8 @@ export class Controllers {
       try {
         const number =
           value === undefined
-            ? await this.ask(at, 'read', { known })
-            : await this.ask(at, 'append', { value });
+            ? await this.#at(at).call('read', { known })
+            : await this.#at(at).call('append', { value });
         this.operations.push({ from, to: performance.now(), number, ...(value !== undefined && { value }) });
         known = number ?? known;
         // Readers go around, so that they meet controllers that are behind.

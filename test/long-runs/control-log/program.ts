@@ -1,7 +1,7 @@
 // The program of a controller: a process of its own, as an operator runs it.
 
 import { ControlLog, etcd, sqlite } from '../../../src/control/index.js';
-import { serve } from '../../support/processes/child.js';
+import { serveCalls } from '../../support/processes/child.js';
 
 /** One of them. */
 export interface Store {
@@ -47,4 +47,4 @@ const calls = {
 
 export type Calls = typeof calls;
 
-serve(({ name, given }: { name: keyof Calls; given: never }) => calls[name](given));
+serveCalls(calls);

@@ -1,15 +1,12 @@
 // What is done to controllers and their store while clients append and read.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
-import { EtcdServers } from '../../support/etcd-servers.js';
 import type { Figure, Run } from '../../support/runs/figures.js';
 import { summarize } from '../../support/runs/stats.js';
-import { Controllers } from './controllers.js';
+import type { Controllers } from './controllers.js';
 import { faultsIn, unexplained } from './operations.js';
+import { onEtcd, onSqlite } from './stores.js';
 
 /** Longer than the lease of the leader's office. */
 const STOPPED_MS = 4_500;
@@ -19,8 +16,6 @@ export interface Size {
   readonly kills: number;
   readonly clients: number;
   readonly seed: number;
-  /** The mean pause of a client between two calls. Default: 0. */
-  readonly pauseMs?: number;
 }
 
 export interface ControlRun extends Run {
@@ -28,46 +23,38 @@ export interface ControlRun extends Run {
 }
 
 /** The leader is killed, or stopped until another leads and some time longer, while others append. */
-export async function leaders(
-  store: 'sqlite' | 'etcd',
-  { kills, clients, seed, pauseMs }: Size,
-): Promise<ControlRun> {
-  return withStore(store, async (place) => {
-    const controllers = await Controllers.start(place);
-    try {
-      controllers.addClients(clients, seed, pauseMs);
-      const took: number[] = [];
-      for (let i = 0; i < kills; i++) {
-        await sleep(BETWEEN_MS);
-        const leader = await controllers.leader();
-        // A process that is stopped while it writes to the file keeps the lock: nobody else can lead until it goes on, or is killed.
-        const isStopped = store === 'etcd' && i % 2 === 1;
-        const from = performance.now();
-        if (isStopped) controllers.signal(leader, 'SIGSTOP');
-        else controllers.kill(leader);
-        await controllers.leader(leader);
-        took.push((performance.now() - from) / 1_000);
-        if (isStopped) {
-          await sleep(Math.max(0, STOPPED_MS - (performance.now() - from)));
-          controllers.signal(leader, 'SIGCONT');
-        } else await controllers.startOne(leader);
-      }
-      const { p50, max } = summarize(took);
-      return await settled(controllers, [
-        { name: 'leaders killed or stopped', value: kills, unit: '' },
-        { name: 'until another leads, median', value: p50, unit: 's' },
-        { name: 'until another leads, longest', value: max, unit: 's', most: 5 },
-      ]);
-    } finally {
-      controllers.close();
+export async function leaders(store: 'sqlite' | 'etcd', { kills, clients, seed }: Size): Promise<ControlRun> {
+  return (store === 'etcd' ? onEtcd : onSqlite)(async (controllers) => {
+    controllers.addClients(clients, seed);
+    const took: number[] = [];
+    for (let i = 0; i < kills; i++) {
+      await sleep(BETWEEN_MS);
+      const leader = await controllers.leader();
+      // A process that is stopped while it writes to the file keeps the lock: nobody else can lead until it goes on, or is killed.
+      const isStopped = store === 'etcd' && i % 2 === 1;
+      const from = performance.now();
+      const resume = isStopped ? controllers.pause(leader) : undefined;
+      if (!resume) controllers.kill(leader);
+      await controllers.leader(leader);
+      took.push((performance.now() - from) / 1_000);
+      if (resume) {
+        await sleep(Math.max(0, STOPPED_MS - (performance.now() - from)));
+        resume();
+      } else await controllers.start(leader);
     }
+    const { p50, max } = summarize(took);
+    return await settled(controllers, [
+      { name: 'leaders killed or stopped', value: kills, unit: '' },
+      { name: 'until another leads, median', value: p50, unit: 's' },
+      { name: 'until another leads, longest', value: max, unit: 's', most: 5 },
+    ]);
   });
 }
 
 /** Two of three etcd servers are killed, and come back. */
-export function majority({ kills, clients, seed, pauseMs }: Size): Promise<ControlRun> {
-  return onEtcd(async (servers, controllers) => {
-    controllers.addClients(clients, seed, pauseMs);
+export function majority({ kills, clients, seed }: Size): Promise<ControlRun> {
+  return onEtcd(async (controllers, servers) => {
+    controllers.addClients(clients, seed);
     const [degraded, back, normal]: [number[], number[], number[]] = [[], [], []];
     for (let i = 0; i < kills; i++) {
       await sleep(BETWEEN_MS);
@@ -90,8 +77,8 @@ export function majority({ kills, clients, seed, pauseMs }: Size): Promise<Contr
 }
 
 /** Servers of etcd are killed, stopped and cut off, and controllers killed, by chance. */
-export function history({ kills, clients, seed, pauseMs }: Size): Promise<ControlRun> {
-  return onEtcd(async (servers, controllers) => {
+export function history({ kills, clients, seed }: Size): Promise<ControlRun> {
+  return onEtcd(async (controllers, servers) => {
     const random = new SeededRandom(seed);
     const harm = [
       async () => {
@@ -114,10 +101,10 @@ export function history({ kills, clients, seed, pauseMs }: Size): Promise<Contro
       async () => {
         const controller = random.integer(3);
         controllers.kill(controller);
-        await controllers.startOne(controller);
+        await controllers.start(controller);
       },
     ];
-    controllers.addClients(clients, seed, pauseMs);
+    controllers.addClients(clients, seed);
     for (let i = 0; i < kills; i++) {
       await harm[i % harm.length]?.();
       await servers.ready();
@@ -125,21 +112,6 @@ export function history({ kills, clients, seed, pauseMs }: Size): Promise<Contro
     }
     return await settled(controllers, [{ name: 'kills, stops and cuts', value: kills, unit: '' }]);
   });
-}
-
-/** Runs `use` with three controllers on three servers of etcd, and ends all of them. */
-async function onEtcd<Result>(
-  use: (servers: EtcdServers, controllers: Controllers) => Promise<Result>,
-): Promise<Result> {
-  const servers = await EtcdServers.start();
-  let controllers: Controllers | undefined;
-  try {
-    controllers = await Controllers.start({ endpoints: servers.endpoints });
-    return await use(servers, controllers);
-  } finally {
-    controllers?.close();
-    await servers.close();
-  }
 }
 
 async function settled(controllers: Controllers, figures: readonly Figure[]): Promise<ControlRun> {
@@ -166,16 +138,4 @@ async function settled(controllers: Controllers, figures: readonly Figure[]): Pr
     ],
     faults,
   };
-}
-
-async function withStore<Result>(
-  store: 'sqlite' | 'etcd',
-  use: (place: { readonly file?: string; readonly endpoints?: readonly string[] }) => Promise<Result>,
-): Promise<Result> {
-  if (store === 'etcd') {
-    const servers = await EtcdServers.start();
-    return use({ endpoints: servers.endpoints }).finally(() => servers.close());
-  }
-  const folder = mkdtempSync(join(tmpdir(), 'disgover-control-'));
-  return use({ file: join(folder, 'control.db') }).finally(() => rmSync(folder, { recursive: true }));
 }

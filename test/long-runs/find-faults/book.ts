@@ -1,7 +1,7 @@
 // The writes and finds of `finds`. It records when each value was registered, and judges each find by that.
 
 import type { FindOptions } from '../../../src/index.js';
-import { type Group, PROMISE_MS, type Process } from './nodes.js';
+import { type Nodes, PROMISE_MS, type Process } from './nodes.js';
 
 /** One value of a name. It surely counts from `sureAt` to `endingAt`, and surely not after `endedAt`. */
 interface Entry {
@@ -16,13 +16,13 @@ export class Book {
   readonly counts = { writes: 0, failedWrites: 0, finds: 0, rejected: 0, rejectedReached: 0, checked: 0 };
   readonly wrong = { late: 0, missed: 0, missedNew: 0 };
   worstMs = 0;
-  readonly #group: Group;
+  readonly #nodes: Nodes;
   readonly #entries = new Map<string, Entry[]>();
   /** The names with a write under way. */
   readonly #busy = new Set<string>();
 
-  constructor(group: Group, names: readonly string[]) {
-    this.#group = group;
+  constructor(nodes: Nodes, names: readonly string[]) {
+    this.#nodes = nodes;
     for (const name of names) this.#entries.set(name, []);
   }
 
@@ -44,13 +44,13 @@ export class Book {
   async find(finder: Process, name: string, options: FindOptions): Promise<void> {
     const { counts, wrong } = this;
     const from = performance.now();
-    const value = await this.#group.call(finder, 'find', { name, options }).catch((error: Error) => error);
+    const value = await finder.child.call('find', { name, options }).catch((error: Error) => error);
     if (finder.killedAt < Infinity) return;
     counts.finds++;
-    const isReached = ({ host }: Entry) => this.#group.haveReached(finder, host, from);
+    const isReached = ({ host }: Entry) => this.#nodes.haveReached(finder, host, from);
     const livingSince = this.#livingSince(name, isReached);
     const note = (text: string) =>
-      this.#group.note(`node ${finder.place.slot}: find ${name} ${JSON.stringify(options)} ${text}`);
+      this.#nodes.note(`node ${finder.place.slot}: find ${name} ${JSON.stringify(options)} ${text}`);
     if (value instanceof Error) {
       counts.rejected++;
       if (livingSince > from) return;
@@ -86,12 +86,12 @@ export class Book {
     const replaced = this.#openAt(name, host);
     const entry = { host, value, sureAt: Infinity, endingAt: Infinity, endedAt: Infinity };
     this.#entriesOf(name).push(entry);
-    this.#group.note(`node ${host.place.slot} registers ${name} ${value}`);
+    this.#nodes.note(`node ${host.place.slot} registers ${name} ${value}`);
     try {
-      await this.#group.call(host, 'register', { name, value });
+      await host.child.call('register', { name, value });
     } catch (error) {
       this.counts.failedWrites++;
-      this.#group.note(`register ${name} ${value} fails: ${(error as Error).message}`);
+      this.#nodes.note(`register ${name} ${value} fails: ${(error as Error).message}`);
       // Afterwards it is known what the host has.
       return this.#unregister(name, host);
     }
@@ -104,9 +104,9 @@ export class Book {
     for (const entry of entries) entry.endingAt = performance.now();
     if (host.killedAt < Infinity) return;
     this.counts.writes++;
-    this.#group.note(`node ${host.place.slot} unregisters ${name}`);
+    this.#nodes.note(`node ${host.place.slot} unregisters ${name}`);
     // The registration also ends if the call rejects.
-    await this.#group.call(host, 'unregister', { name }).catch(() => this.counts.failedWrites++);
+    await host.child.call('unregister', { name }).catch(() => this.counts.failedWrites++);
     if (host.killedAt === Infinity) for (const entry of entries) entry.endedAt = performance.now();
   }
 

@@ -11,7 +11,7 @@ import { file, flag, type Given, integer, seed, text } from '../../support/runs/
 import { record } from '../../support/runs/results.js';
 import { Book } from './book.js';
 import { measureCounter } from './counter.js';
-import { Group, PROMISE_MS } from './nodes.js';
+import { Nodes, PROMISE_MS } from './nodes.js';
 
 export const flags = {
   nodes: integer(8, 100, 'processes', 30),
@@ -37,25 +37,25 @@ export async function run(given: Given<typeof flags>): Promise<void> {
       parameters: given,
       results: await measureCounter(given.seed),
     });
-  const { nodes, seconds, released } = given;
+  const { seconds, released } = given;
   const folder =
     released === undefined
       ? fileURLToPath(new URL('../../..', import.meta.url))
       : packagesOf(released, '').old;
   if (!enterNamespace()) return;
-  const group = new Group(nodes, { folder, k: given.k });
-  const book = new Book(group, names);
+  const nodes = new Nodes(given.nodes, { folder, k: given.k });
+  const book = new Book(nodes, names);
   try {
-    await play(given, group, book);
-    if (group.crashes.length > 0) throw new Error(group.crashes.join('\n'));
+    await play(given, nodes, book);
+    if (nodes.crashes.length > 0) throw new Error(nodes.crashes.join('\n'));
   } finally {
-    group.end();
+    await nodes.group.close();
   }
   const { counts, wrong } = book;
-  for (const line of group.story.filter((one) => one.endsWith('WRONG')).slice(0, 10)) console.log(line);
-  const results = gate(`finds / ${nodes} processes, ${seconds} s, seed ${given.seed}`, [
-    ...Object.entries(group.counts).map(([name, value]) => ({ name, value, unit: '' })),
-    { name: 'packets that partitions dropped', value: group.firewall.dropped, unit: '' },
+  for (const line of nodes.story.filter((one) => one.endsWith('WRONG')).slice(0, 10)) console.log(line);
+  const results = gate(`finds / ${given.nodes} processes, ${seconds} s, seed ${given.seed}`, [
+    ...Object.entries(nodes.counts).map(([name, value]) => ({ name, value, unit: '' })),
+    { name: 'packets that partitions dropped', value: nodes.group.dropped, unit: '' },
     { name: 'writes', value: counts.writes, unit: '' },
     { name: 'failed ones', value: counts.failedWrites, unit: '' },
     { name: 'finds', value: counts.finds, unit: '' },
@@ -67,13 +67,13 @@ export async function run(given: Given<typeof flags>): Promise<void> {
     { name: 'misses of living entities', value: wrong.missed, unit: '', most: 0 },
     { name: 'misses in their first 30 s', value: wrong.missedNew, unit: '' },
   ]);
-  record(given.json, { bench: 'finds', parameters: given, results, story: group.story });
+  record(given.json, { bench: 'finds', parameters: given, results, story: nodes.story });
 }
 
-async function play(given: Given<typeof flags>, group: Group, book: Book): Promise<void> {
-  for (const place of group.places) await group.start(place);
+async function play(given: Given<typeof flags>, nodes: Nodes, book: Book): Promise<void> {
+  for (const place of nodes.places) await nodes.start(place);
   const firstHost = chooser(given.seed);
-  for (const name of names) await book.write(name, firstHost(group.running));
+  for (const name of names) await book.write(name, firstHost(nodes.running));
   // Nothing is promised before the nodes have reached each other for 30 s.
   await sleep(PROMISE_MS);
   const endAt = performance.now() + 1_000 * given.seconds;
@@ -85,21 +85,21 @@ async function play(given: Given<typeof flags>, group: Group, book: Book): Promi
     const steps: Promise<void>[] = [];
     const errors: unknown[] = [];
     for (; performance.now() < endAt && errors.length === 0; await sleep(ms))
-      if (group.running.length > 0) steps.push(step(choose).catch((error) => void errors.push(error)));
+      if (nodes.running.length > 0) steps.push(step(choose).catch((error) => void errors.push(error)));
     await Promise.all(steps);
     if (errors.length > 0) throw errors[0];
   }
 
   await Promise.all([
-    every(FAULT_MS, (choose) => fault(group, book, choose)),
+    every(FAULT_MS, (choose) => fault(nodes, book, choose)),
     every(WRITE_MS, (choose) => {
       const name = choose(names);
-      const host = group.running.find((one) => one === book.hostOf(name));
-      const other = choose(group.running);
+      const host = nodes.running.find((one) => one === book.hostOf(name));
+      const other = choose(nodes.running);
       return book.write(name, choose([host ?? other, other, other, undefined]));
     }),
     every(FIND_MS, (choose) => {
-      const finder = choose(group.running);
+      const finder = choose(nodes.running);
       // Each node asks for three names often, so that its cache answers too.
       const usual = names.filter((_, i) => i % 40 === finder.place.slot % 40);
       return book.find(finder, choose(choose([names, usual])), choose(ways));
@@ -107,22 +107,22 @@ async function play(given: Given<typeof flags>, group: Group, book: Book): Promi
   ]);
 }
 
-async function fault(group: Group, book: Book, choose: Choose): Promise<void> {
-  const victim = choose(group.running);
+async function fault(nodes: Nodes, book: Book, choose: Choose): Promise<void> {
+  const victim = choose(nodes.running);
   const ms = choose(DURATIONS_MS);
   const kind = choose(['kill', 'pause', 'partition']);
-  if (kind === 'pause') return group.pause(victim, ms);
+  if (kind === 'pause') return nodes.pause(victim, ms);
   if (kind === 'partition') {
-    const others = Array.from({ length: choose([0, 3, group.places.length >> 1]) }, () =>
-      choose(group.places),
+    const others = Array.from({ length: choose([0, 3, nodes.places.length >> 1]) }, () =>
+      choose(nodes.places),
     );
-    return group.partition([...new Set([victim.place, ...others])], ms);
+    return nodes.partition([...new Set([victim.place, ...others])], ms);
   }
   const key = choose([victim.key, undefined]);
   const returning = names.filter(() => choose([true, true, false]));
-  group.kill(victim);
+  nodes.kill(victim);
   await sleep(ms);
-  const next = await group.start(victim.place, key);
+  const next = await nodes.start(victim.place, key);
   await Promise.all(
     returning.filter((name) => book.hostOf(name) === victim).map((name) => book.write(name, next)),
   );

@@ -1,18 +1,17 @@
-// The processes of `finds` and their faults. It tells which processes have reached each other.
+// The nodes of the run, and a record of their faults. It tells which nodes have reached each other.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Child } from '../../support/processes/child.js';
-import { Firewall, type Side } from '../../support/processes/firewall.js';
+import type { Child } from '../../support/processes/child.js';
+import { loopbackHosts, ProcessGroup } from '../../support/processes/process-group.js';
 import type { Calls, Start, Type } from './program.js';
 
 /** The default of `maxAgeMs`. */
 export const PROMISE_MS = 30_000;
 const SEEDS = 2;
-/** Longer than the longest pause and a call together. */
-const CALL_MS = 120_000;
 
 /** What a restart keeps. */
-export interface Place extends Side {
+export interface Place {
+  readonly host: string;
   readonly slot: number;
   readonly types: readonly Type[];
 }
@@ -20,7 +19,7 @@ export interface Place extends Side {
 export interface Process {
   readonly place: Place;
   readonly key: number;
-  readonly child: Child;
+  readonly child: Child<Calls>;
   startedAt: number;
   killedAt: number;
   /** The end of the last pause; `Infinity` during one. */
@@ -29,9 +28,9 @@ export interface Process {
 
 type Common = Pick<Start, 'folder' | 'k'>;
 
-export class Group {
+export class Nodes {
   readonly places: readonly Place[];
-  readonly firewall: Firewall;
+  readonly group: ProcessGroup;
   readonly story: string[] = [];
   readonly counts = { kills: 0, pauses: 0, partitions: 0 };
   readonly #common: Common;
@@ -41,13 +40,13 @@ export class Group {
   /** The seeds and every tenth node have both transports. */
   constructor(size: number, common: Common) {
     this.#common = common;
-    this.places = Array.from({ length: size }, (_, slot) => ({
+    const hosts = loopbackHosts(size);
+    this.places = hosts.map((host, slot) => ({
       slot,
-      gid: 50_000 + slot,
-      host: `127.0.1.${slot + 1}`,
+      host,
       types: slot < SEEDS || slot % 10 === 0 ? ['tcp', 'ws'] : [slot % 2 === 0 ? 'tcp' : 'ws'],
     }));
-    this.firewall = new Firewall(this.places);
+    this.group = new ProcessGroup({ hosts });
   }
 
   get running(): Process[] {
@@ -67,17 +66,13 @@ export class Group {
     this.story.push(`${(performance.now() / 1_000).toFixed(3)} ${text}`);
   }
 
-  call<Name extends keyof Calls>({ child }: Process, call: Name, given: Parameters<Calls[Name]>[0]) {
-    return child.ask<Awaited<ReturnType<Calls[Name]>>>({ call, given }, CALL_MS);
-  }
-
   async start(place: Place, key = this.#processes.length): Promise<Process> {
-    const { gid, host, types, slot } = place;
-    const child = new Child(new URL('program.ts', import.meta.url), [], gid);
+    const { host, types, slot } = place;
+    const child = this.group.start<Calls>(new URL('program.ts', import.meta.url), { host });
     const started = { place, key, child, startedAt: Infinity, killedAt: Infinity, resumedAt: -Infinity };
     this.#processes.push(started);
     const seedHosts = this.places.slice(0, SEEDS).flatMap((seed) => (seed === place ? [] : seed.host));
-    await this.call(started, 'start', { ...this.#common, host, types, seedHosts, key });
+    await child.call('start', { ...this.#common, host, types, seedHosts, key });
     started.startedAt = performance.now();
     this.note(`node ${slot} (${types.join('+')}) has started with key ${key}`);
     return started;
@@ -86,7 +81,7 @@ export class Group {
   kill(victim: Process): void {
     this.counts.kills++;
     this.note(`node ${victim.place.slot} is killed`);
-    victim.child.end();
+    void this.group.kill(victim.child);
     victim.killedAt = performance.now();
   }
 
@@ -94,9 +89,9 @@ export class Group {
     this.counts.pauses++;
     this.note(`node ${victim.place.slot} is paused for ${ms} ms`);
     victim.resumedAt = Infinity;
-    victim.child.signal('SIGSTOP');
+    const resume = this.group.pause(victim.child);
     await sleep(ms);
-    victim.child.signal('SIGCONT');
+    resume();
     victim.resumedAt = performance.now();
   }
 
@@ -107,11 +102,9 @@ export class Group {
     this.note(`nodes ${side.map(({ slot }) => slot)} are cut off for ${ms} ms`);
     const partition = { side, healedAt: Infinity };
     this.#partitions.push(partition);
-    const others = this.places.filter((place) => !side.includes(place));
-    this.firewall.cut(side, others);
-    this.firewall.cut(others, side);
+    const heal = this.group.cutOff(side.map(({ host }) => host));
     await sleep(ms);
-    this.firewall.heal();
+    heal();
     partition.healedAt = performance.now();
   }
 
@@ -126,9 +119,5 @@ export class Group {
     if (!hasRun(a) || !isBeside(b)) return false;
     if (a.place.types.some((type) => b.place.types.includes(type))) return true;
     return this.#processes.some((one) => one.place.types.length > 1 && isBeside(one));
-  }
-
-  end(): void {
-    for (const { child } of this.#processes) child.end();
   }
 }

@@ -2,7 +2,7 @@
 
 import type { Disgover, FindOptions } from '../../../src/index.js';
 import { exportsOf } from '../../support/built/released.js';
-import { serve } from '../../support/processes/child.js';
+import { serveCalls } from '../../support/processes/child.js';
 
 export type Type = 'tcp' | 'ws';
 
@@ -51,4 +51,4 @@ const calls = {
 
 export type Calls = typeof calls;
 
-serve(({ call, given }: { call: keyof Calls; given: never }) => calls[call](given));
+serveCalls(calls);

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import type { Contact } from '../../support/built/disgover.js';
+import type { ProcessGroup } from '../../support/processes/process-group.js';
 import type { Figure, Run } from '../../support/runs/figures.js';
 import { median } from '../../support/runs/stats.js';
 import { type FindsResult, findAll } from './finds.js';
@@ -46,13 +47,9 @@ const AWAITED = 10;
 /** Seconds from one look at the memory of the lasting hosts to the next. */
 const USAGE_S = 5;
 
-export async function churn(options: ChurnOptions): Promise<ChurnRun> {
-  const hosts = await startHosts(options.processes, options.nodes);
-  try {
-    return await new Churn(hosts, options).run();
-  } finally {
-    for (const host of hosts) host.kill();
-  }
+export async function churn(group: ProcessGroup, options: ChurnOptions): Promise<ChurnRun> {
+  const hosts = await startHosts(group, options.processes, options.nodes);
+  return await new Churn(hosts, options).run();
 }
 
 class Churn {
@@ -90,7 +87,7 @@ class Churn {
     const hosting = this.#hosts.slice(0, -1);
     const registering = hosting.map(async (host, place) => {
       const entities = this.#homes.next(this.#homes.ids.filter((_, i) => i % hosting.length === place));
-      await host.call('register', { entities });
+      await host.child.call('register', { entities });
       this.#homes.registered(entities, place);
     });
     await Promise.all(registering);
@@ -98,7 +95,7 @@ class Churn {
 
   /** One after the other: where a host is not back in time, the next kill comes later. */
   async #killAll(signal: AbortSignal): Promise<void> {
-    const pause = () => isStill(signal, this.#options.kill);
+    const pause = () => sleepUnlessAborted(signal, this.#options.kill);
     let next = pause();
     for (let kills = 0; await next; kills++) {
       next = pause();
@@ -112,17 +109,17 @@ class Churn {
       number,
       number,
     ];
-    const [killed, standIn, witness] = [victim, next, 0].map((i) => this.#hosts[i]) as [Host, Host, Host];
+    const [killed, successor, witness] = [victim, next, 0].map((i) => this.#hosts[i]) as [Host, Host, Host];
     const entities = this.#homes.next(this.#homes.at(victim));
     const [watched] = killed.contacts as [Contact];
-    const noticing = standIn.call('standIn', { watched, watchMs: WATCH_MS, entities });
+    const noticing = successor.child.call('takeOver', { watched, watchMs: WATCH_MS, entities });
     await sleep(this.#random.integer(WATCH_MS));
     const killedAt = Date.now();
     killed.kill();
     this.#homes.lost(victim);
     const restarting = killed.start(this.#hosts.map(({ seed }) => seed));
     const awaited = entities.slice(0, AWAITED).map(async (entity) => {
-      const foundAt = await witness.call('awaitVersion', { node: 0, ...entity });
+      const foundAt = await witness.child.call('awaitVersion', { node: 0, ...entity });
       this.#foundAnewMs.push((foundAt ?? Number.POSITIVE_INFINITY) - killedAt);
     });
     this.#noticedMs.push((await noticing) - killedAt);
@@ -135,10 +132,10 @@ class Churn {
 
   async #watchUsage(signal: AbortSignal): Promise<void> {
     const startedAt = performance.now();
-    while (await isStill(signal, USAGE_S)) {
+    while (await sleepUnlessAborted(signal, USAGE_S)) {
       const atS = (performance.now() - startedAt) / 1_000;
       const looking = this.#hosts.slice(0, this.#lasting).map(async (host, place) => {
-        this.#usage.push({ atS, host: place, ...(await host.call('usage', undefined)) });
+        this.#usage.push({ atS, host: place, ...(await host.child.call('usage')) });
       });
       await Promise.all(looking);
     }
@@ -146,7 +143,7 @@ class Churn {
 }
 
 /** Whether the signal has not aborted so many seconds later. Resolves at once when it aborts. */
-function isStill(signal: AbortSignal, seconds: number): Promise<boolean> {
+function sleepUnlessAborted(signal: AbortSignal, seconds: number): Promise<boolean> {
   return sleep(1_000 * seconds, true, { signal }).catch(() => false);
 }
 

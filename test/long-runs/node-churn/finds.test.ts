@@ -15,9 +15,11 @@ async function found(answer: (homes: Homes) => unknown) {
   const host = {
     isUp: true,
     contacts: [{}],
-    call: async () => {
-      if (++asked === FINDS) end.abort();
-      return answer(homes);
+    child: {
+      call: async () => {
+        if (++asked === FINDS) end.abort();
+        return answer(homes);
+      },
     },
   };
   const options = { perSecond: 1_000, random: new SeededRandom(1), signal: end.signal };

@@ -52,7 +52,7 @@ export async function findAll(
     const { contacts } = host;
     const node = random.integer(contacts.length);
     const at = performance.now();
-    const answer = await host.call('find', { node, id, fresh }).catch((fault: Error) => fault.message);
+    const answer = await host.child.call('find', { node, id, fresh }).catch((fault: Error) => fault.message);
     if (home === undefined || homes.of(id) !== home || host.contacts !== contacts) return;
     took.push(performance.now() - at);
     if (typeof answer === 'object' && answer.data?.version === home.version) return;

@@ -1,14 +1,15 @@
 // Real processes over TCP, as operators have them: killed, stopped, flooded, and left without seeds.
 
+import { ProcessGroup } from '../../support/processes/process-group.js';
 import { printFigures, type Run } from '../../support/runs/figures.js';
 import { choices, file, type Given, integer, seed } from '../../support/runs/flags.js';
 import { record } from '../../support/runs/results.js';
 import { announces } from './announces.js';
 import { churn } from './churn.js';
-import { stopped } from './paused-host.js';
+import { pausedHost } from './paused-host.js';
 import { seeds } from './seeds.js';
 
-const runs = { churn, stopped, announces, seeds };
+const runs = { churn, stopped: pausedHost, announces, seeds };
 const names = Object.keys(runs) as (keyof typeof runs)[];
 
 export const flags = {
@@ -29,7 +30,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   const results: Record<string, Run> = {};
   for (const name of parameters.runs) {
     console.error(`processes: ${name}`);
-    results[name] = await runs[name](parameters);
+    results[name] = await new ProcessGroup().run((group) => runs[name](group, parameters));
   }
   printFigures(results);
   record(parameters.json, { bench: 'processes', parameters, results });

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Contact, Disgover, seedFile, tcp } from '../../support/built/disgover.js';
-import { serve } from '../../support/processes/child.js';
+import { serveCalls } from '../../support/processes/child.js';
 
 /** An entity to register: `data` tells one registration of it from the next. */
 export type Entity = {
@@ -40,7 +40,7 @@ const calls = {
   },
 
   /** Pings a node of another host until it is gone, then registers the entities that were there. Resolves to when it noticed, as `Date.now()`. */
-  async standIn({
+  async takeOver({
     watched,
     watchMs,
     entities,
@@ -120,4 +120,4 @@ async function isAlive(node: Disgover, watched: Contact): Promise<boolean> {
   }
 }
 
-serve(({ name, given }: { name: keyof Calls; given: never }) => calls[name](given));
+serveCalls(calls);

@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ProcessGroup } from '../../support/processes/process-group.js';
 import type { Run } from '../../support/runs/figures.js';
 import { Homes } from './homes.js';
 import { Host } from './host.js';
@@ -14,17 +15,17 @@ const READ_MS = 3_000;
 /** The other node is away for so long. */
 const AWAY_MS = 5_000;
 
-export async function seeds(): Promise<Run> {
+export async function seeds(group: ProcessGroup): Promise<Run> {
   const folder = await mkdtemp(join(tmpdir(), 'disgover-bench-'));
   const file = join(folder, 'seeds');
-  const [node, peer] = [await Host.at(1), await Host.at(1)];
+  const [node, peer] = [await Host.at(group, 1), await Host.at(group, 1)];
   try {
     await writeFile(file, `${node.seed}\n${peer.seed}\n`);
     await peer.start([], file);
     await node.start([], file);
     const homes = new Homes(1);
     const entities = homes.next(homes.ids);
-    await node.call('register', { entities });
+    await node.child.call('register', { entities });
     await writeFile(file, '');
     await sleep(READ_MS);
     peer.kill();
@@ -32,7 +33,7 @@ export async function seeds(): Promise<Run> {
     await peer.start([], file);
     const startedAt = Date.now();
     // Nothing is asked of the node that knows the other: it has to notice by itself.
-    const foundAt = await peer.call('awaitVersion', { node: 0, ...(entities[0] as Entity) });
+    const foundAt = await peer.child.call('awaitVersion', { node: 0, ...(entities[0] as Entity) });
     return {
       figures: [
         {
@@ -44,7 +45,6 @@ export async function seeds(): Promise<Run> {
       ],
     };
   } finally {
-    for (const host of [node, peer]) host.kill();
     await rm(folder, { recursive: true });
   }
 }

@@ -12,7 +12,8 @@ import { Disgover } from '../../../src/index.js';
 import { tcp } from '../../../transports/tcp/index.js';
 import { startTraefik, type Traefik } from '../../support/consul-programs.js';
 import { freePort } from '../../support/free-port.js';
-import { AgentProcess } from '../../support/processes/agent-process.js';
+import type { AgentProcess } from '../../support/processes/agent-process.js';
+import { ProcessGroup } from '../../support/processes/process-group.js';
 import { gate } from '../../support/runs/figures.js';
 import { choices, file, type Given, integer } from '../../support/runs/flags.js';
 import { record } from '../../support/runs/results.js';
@@ -54,6 +55,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
 async function roll({ agents, down }: Given<typeof flags>, hasGrace: boolean) {
   const scratch = mkdtempSync(join(tmpdir(), 'disgover-rolling-'));
   const hosts = await hostsIn(scratch, agents, hasGrace);
+  const group = new ProcessGroup();
   const counts = { requests: 0, failed: 0, ended: 0, lists: 0, partial: 0 };
   const loops: Promise<void>[] = [];
   let isRunning = true;
@@ -67,7 +69,7 @@ async function roll({ agents, down }: Given<typeof flags>, hasGrace: boolean) {
   let traefik: Traefik | undefined;
   let witness: Disgover | undefined;
   try {
-    for (const host of hosts) await start(host);
+    for (const host of hosts) await start(group, host);
     for (const host of hosts) await register(host);
     for (const host of hosts)
       repeat(1_000, () => ask(host, 'PUT', `/v1/agent/check/pass/service:${host.service}`));
@@ -102,9 +104,9 @@ async function roll({ agents, down }: Given<typeof flags>, hasGrace: boolean) {
       });
     for (const host of hosts) {
       await sleep(SETTLE_MS);
-      await host.agent?.end('SIGTERM');
+      await group.shutDown(host.agent as AgentProcess);
       await sleep(1_000 * down);
-      await start(host);
+      await start(group, host);
     }
     await sleep(SETTLE_MS);
     counts.ended = changes.after(from)?.filter(({ type }) => type === 'ended').length ?? Number.NaN;
@@ -112,7 +114,7 @@ async function roll({ agents, down }: Given<typeof flags>, hasGrace: boolean) {
     isRunning = false;
     await Promise.all(loops);
     connections.destroy();
-    await Promise.all([traefik?.stop(), witness?.close(), ...hosts.map(({ agent }) => agent?.end())]);
+    await Promise.all([traefik?.stop(), witness?.close(), group.close()]);
     for (const { server } of hosts) server.close().closeAllConnections();
     rmSync(scratch, { recursive: true });
   }
@@ -143,8 +145,8 @@ async function hostsIn(folder: string, count: number, hasGrace: boolean): Promis
   return hosts;
 }
 
-async function start(host: Host): Promise<void> {
-  host.agent = await AgentProcess.launch({ listen: host.listen, http: host.http }, host.args);
+async function start(group: ProcessGroup, host: Host): Promise<void> {
+  host.agent = await group.startAgent(host.args, { listen: host.listen, http: host.http });
 }
 
 /** Resolves to `undefined` while the agent is away. */

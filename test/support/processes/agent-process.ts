@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { cpuMsOf } from './processor-time.js';
+import { RealProcess } from './real-process.js';
 
 const built = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
 const ANSWER_MS = 30_000;
@@ -23,14 +23,14 @@ export interface Launch {
   readonly listen?: string;
   readonly http?: string;
   /** The group of the process, by which a firewall can tell its connections. */
-  readonly gid?: number;
+  readonly gid?: number | undefined;
   /** Options of Node.js. */
   readonly execArgv?: readonly string[];
   /** An open file for its notices. */
   readonly stderr?: number;
 }
 
-export class AgentProcess {
+export class AgentProcess extends RealProcess {
   readonly id: string;
   readonly http: string;
   readonly listen: string;
@@ -38,11 +38,10 @@ export class AgentProcess {
   readonly startMs: number;
   /** Processor time until then. */
   readonly startCpuMs: number;
-  readonly #process: ChildProcess;
 
   private constructor(process: ChildProcess, ready: string, startMs: number) {
+    super(process);
     const { id, http, listen } = JSON.parse(ready);
-    this.#process = process;
     this.id = id;
     this.http = http;
     this.listen = [listen].flat()[0];
@@ -77,19 +76,10 @@ export class AgentProcess {
     return new AgentProcess(child, ready, performance.now() - startedAt);
   }
 
-  get pid(): number | undefined {
-    return this.#process.pid;
-  }
-
   /** Resident memory, in bytes. */
   get rss(): number {
-    const [, pages] = readFileSync(`/proc/${this.#process.pid}/statm`, 'utf8').split(' ');
+    const [, pages] = readFileSync(`/proc/${this.pid}/statm`, 'utf8').split(' ');
     return Number(pages) * 4_096;
-  }
-
-  /** Processor time that it has used, in milliseconds. */
-  get cpuMs(): number {
-    return cpuMsOf(this.#process.pid);
   }
 
   /** Rejects if the connection ends first. Each request has its own, since a stopped agent drops idle ones. */
@@ -103,16 +93,5 @@ export class AgentProcess {
     const text = await response.text();
     const json = /^[[{]/.test(text) ? JSON.parse(text) : undefined;
     return { status: response.status, headers: response.headers, json };
-  }
-
-  signal(name: 'SIGSTOP' | 'SIGCONT'): void {
-    this.#process.kill(name);
-  }
-
-  async end(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
-    if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
-    const ended = once(this.#process, 'exit');
-    this.#process.kill(signal);
-    await ended;
   }
 }

@@ -1,9 +1,12 @@
-// A process of its own for what is measured. What it answers, and how it ended, comes back to the one that asked.
+// A module that runs in a process of its own, and answers the commands of its parent.
 
-import { type ChildProcess, fork } from 'node:child_process';
+import { fork } from 'node:child_process';
+import { RealProcess } from './real-process.js';
 
-/** Characters of what a child wrote to its standard error, the last: for the row that says why it failed. */
+/** The last characters of the standard error are kept, to say why a process has failed. */
 const TAIL = 2_000;
+/** Only ends what hangs: it is longer than a pause and a start on a busy machine together. */
+const CALL_MS = 300_000;
 
 /**
  * For many short-lived processes on few cores. Each would spend nearly half of its processor time on optimizing the same
@@ -13,8 +16,10 @@ export const CROWDED = ['--no-opt', '--single-threaded'];
 
 type Answer = { readonly result: unknown } | { readonly fault: string };
 
-export class Child {
-  readonly #process: ChildProcess;
+/** The functions that a program gives to `serveCalls`. */
+export type CallTable = Readonly<Record<string, (given: never) => unknown>>;
+
+export class Child<Calls extends CallTable = CallTable> extends RealProcess {
   // By the number of the command. Bounded by what is asked at once.
   readonly #waiting = new Map<number, (answer: Answer) => void>();
   #asked = 0;
@@ -24,28 +29,25 @@ export class Child {
   /** `module`: one that calls `serve`. `gid`: the group of the process, by which a firewall can tell it. */
   constructor(module: URL, args: readonly string[] = [], gid?: number, nodeFlags: readonly string[] = []) {
     const loader = module.pathname.endsWith('.ts') ? ['--import=tsx'] : [];
-    this.#process = fork(module, [...args], {
-      gid,
-      execArgv: [...loader, '--no-deprecation', '--expose-gc', ...nodeFlags],
-      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-      // Where a test starts it: what it runs is not what the test covers.
-      env: { ...process.env, NODE_V8_COVERAGE: '' },
-    });
-    this.#process.stderr?.on('data', (chunk) => {
+    super(
+      fork(module, [...args], {
+        gid,
+        execArgv: [...loader, '--no-deprecation', '--expose-gc', ...nodeFlags],
+        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+        // Where a test starts it: what it runs is not what the test covers.
+        env: { ...process.env, NODE_V8_COVERAGE: '' },
+      }),
+    );
+    this.process.stderr?.on('data', (chunk) => {
       this.#stderr = `${this.#stderr}${chunk}`.slice(-TAIL);
     });
-    this.#process.on('message', ({ number, ...answer }: Answer & { readonly number: number }) =>
+    this.process.on('message', ({ number, ...answer }: Answer & { readonly number: number }) =>
       this.#waiting.get(number)?.(answer),
     );
-    this.#process.once('exit', (code, signal) => {
+    this.process.once('exit', (code, signal) => {
       this.#end = `ended with ${code ?? signal}: ${this.#lastWords()}`;
       for (const settle of this.#waiting.values()) settle({ fault: this.#end });
     });
-  }
-
-  /** Of the system. */
-  get pid(): number {
-    return this.#process.pid as number;
   }
 
   /** How the process has ended, if it has. */
@@ -67,22 +69,24 @@ export class Child {
       this.#waiting.set(number, settle);
       if (this.#end !== undefined) settle({ fault: this.#end });
       // The exit tells why it cannot be sent.
-      else this.#process.send({ number, command }, () => {});
+      else this.process.send({ number, command }, () => {});
     });
   }
 
-  signal(name: NodeJS.Signals): void {
-    this.#process.kill(name);
-  }
-
-  end(): void {
-    this.signal('SIGKILL');
+  /** Calls a function that the program has given to `serveCalls`. It rejects as `ask` does. */
+  call<Name extends keyof Calls>(name: Name, given?: Parameters<Calls[Name]>[0], timeoutMs = CALL_MS) {
+    return this.ask<Awaited<ReturnType<Calls[Name]>>>({ name, given }, timeoutMs);
   }
 
   #lastWords(): string {
     const lines = this.#stderr.split('\n').map((line) => line.trim());
     return lines.find((line) => /^\w*Error\b/.test(line)) ?? lines.find((line) => line !== '') ?? 'no word';
   }
+}
+
+/** In the child: lets the parent `call` these functions. */
+export function serveCalls(calls: CallTable): void {
+  serve(async ({ name, given }: { name: string; given: never }) => (calls[name] as CallTable[string])(given));
 }
 
 /** In the child: answers what it is asked, until its parent is gone. */

@@ -3,19 +3,24 @@
 
 import { execFileSync } from 'node:child_process';
 
-export interface Side {
-  readonly gid: number;
-  /** The address at which the process listens. */
-  readonly host: string;
-}
+const FIRST_GID = 50_000;
 
-export type Cut = 'drop' | 'reject';
+/** Stops all packets of the connections that the hosts `from` dial to the hosts `to`, also of open ones. */
+export interface Cut {
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+  readonly how: 'drop' | 'reject';
+}
 
 const nft = (rules: string) => execFileSync('nft', [rules], { encoding: 'utf8' });
 
 /** Only for a network namespace of its own. */
 export class Firewall {
-  constructor(sides: readonly Side[]) {
+  readonly #hosts: readonly string[];
+
+  constructor(hosts: readonly string[], hasOwnSources: boolean) {
+    this.#hosts = hosts;
+    const sides = hosts.map((host) => ({ host, gid: this.gidOf(host) }));
     nft(`table ip faults {
       chain cuts {}
       counter dropped {}
@@ -25,10 +30,7 @@ export class Firewall {
         jump cuts;
       }
     }`);
-  }
-
-  /** Lets the connections of each process come from the address at which it listens, as between real machines. */
-  static giveSources(sides: readonly Side[]): void {
+    if (!hasOwnSources) return;
     nft(`table ip sources {
       chain postrouting {
         type nat hook postrouting priority 100;
@@ -42,15 +44,21 @@ export class Firewall {
     return Number(/packets (\d+)/.exec(nft('list counter ip faults dropped'))?.[1]);
   }
 
-  /** Drops or rejects all packets of the connections that `from` dials to `to`, also of open ones. */
-  cut(from: readonly Side[], to: readonly Side[], how: Cut = 'drop'): void {
-    const match = `ct mark { ${from.map(({ gid }) => gid)} } ct original ip daddr { ${to.map(({ host }) => host)} }`;
-    // The resets themselves belong to the connection, and must pass.
-    const verdict = how === 'drop' ? 'drop' : 'tcp flags & rst == 0 reject with tcp reset';
-    nft(`add rule ip faults cuts ${match} counter name dropped ${verdict}`);
+  /** The group id that the processes of this host must have. */
+  gidOf(host: string): number {
+    if (!this.#hosts.includes(host)) throw new Error(`the firewall does not know ${host}`);
+    return FIRST_GID + this.#hosts.indexOf(host);
   }
 
-  heal(): void {
-    nft('flush chain ip faults cuts');
+  /** Replaces all cuts in one transaction. */
+  setCuts(cuts: readonly Cut[]): void {
+    nft(['flush chain ip faults cuts', ...cuts.map((cut) => this.#ruleOf(cut))].join('\n'));
+  }
+
+  #ruleOf({ from, to, how }: Cut): string {
+    const match = `ct mark { ${from.map((host) => this.gidOf(host))} } ct original ip daddr { ${to} }`;
+    // The resets themselves belong to the connection, and must pass.
+    const verdict = how === 'drop' ? 'drop' : 'tcp flags & rst == 0 reject with tcp reset';
+    return `add rule ip faults cuts ${match} counter name dropped ${verdict}`;
   }
 }
