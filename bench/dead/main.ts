@@ -5,7 +5,7 @@ import { digits, printTable } from '../../test/support/runs/report.js';
 import { record } from '../../test/support/runs/results.js';
 import { UsageError } from '../../test/support/runs/usage-error.js';
 import { libraryNames } from '../peers/libraries.js';
-import type { Measured } from '../peers/measure-each.js';
+import { measureEach } from '../peers/measure-each.js';
 import { type DeadResult, measure } from './measure.js';
 
 export const flags = {
@@ -29,16 +29,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   const results: Record<string, object> = {};
   for (const dead of parameters.dead) {
     const given = { nodes, share, dead, finds, seed, timeout };
-    const measured: Measured<DeadResult>[] = [];
-    for (const name of peers) {
-      console.error(`dead: ${name}`);
-      try {
-        measured.push({ name, result: await measure(name, given) });
-      } catch (fault) {
-        measured.push({ name, failure: (fault as Error).message });
-      }
-    }
-    if (measured.every((one) => 'failure' in one)) process.exitCode = 1;
+    const measured = await measureEach(peers, 'dead', (name) => measure(name, given));
     console.log(
       `dead / ${digits(100 * share, 0)} % of ${nodes} nodes ${dead}, up to ${finds} finds, seed ${seed}`,
     );

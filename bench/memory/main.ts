@@ -1,5 +1,5 @@
-// What an entity costs the process that hosts it. With `--loop`: how long others wait meanwhile, see memory-loop.ts. With `--nodes` or
-// `--peers`: what a node costs, see memory-nodes.ts.
+// The memory of a registration and of a replica. `--loop` measures stalls of the event loop instead (loop.ts), and
+// `--nodes` or `--peers` the memory of a whole node (nodes.ts).
 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -15,7 +15,7 @@ import { choices, file, flag, type Given, integer, refuseGiven } from '../../tes
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { libraryNames } from '../peers/libraries.js';
 
-/** Bytes an entity, by the acceptance criteria. */
+/** The most that one registration may take. */
 const GATE_BYTES = 600;
 /** Of how many it is timed what they cost, beside the least that could be done with them. */
 const TIMED = 100_000;

@@ -1,5 +1,6 @@
 // Resident memory of a node, by each library.
 
+import { Child } from '../../test/support/processes/child.js';
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { record } from '../../test/support/runs/results.js';
 import { measureEach } from '../peers/measure-each.js';
@@ -16,7 +17,10 @@ export interface NodesParameters {
 
 export async function runNodes(parameters: NodesParameters, json: string | undefined): Promise<void> {
   const { nodes, idle, peers, timeout } = parameters;
-  const measured = await measureEach<MemoryResult>(peers, 'memory', { nodes, idle }, timeout);
+  const measured = await measureEach(peers, 'memory', (library) => {
+    const child = new Child(new URL('nodes-program.ts', import.meta.url));
+    return child.ask<MemoryResult>({ library, nodes, idle }, 1_000 * timeout).finally(() => child.end());
+  });
   console.log(`memory / ${nodes} nodes in one process`);
   const rows = measured.map((row) => [row.name, ...('failure' in row ? [row.failure] : cells(row.result))]);
   printTable([['a node', 'resident KiB', 'heap KiB', 'table', 'connections'], ...rows]);

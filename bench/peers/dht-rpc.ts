@@ -107,11 +107,6 @@ function nodeOf(dht: DhtRpc, find: typeof untilNamed): PeerNode {
       const found = await find(dht.findNode(target), target);
       return found && `${found.host}:${found.port}`;
     },
-    findClosest: async (sought) => {
-      const query = dht.findNode(Buffer.from(sought, 'hex'));
-      await query.finished();
-      return query.closestNodes.map(({ id: closest }) => closest?.toString('hex') ?? '');
-    },
     close: () => dht.destroy(),
   };
 }

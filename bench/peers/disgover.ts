@@ -1,5 +1,5 @@
 // disgover itself, over each of its transports. Entities are found, each registered at one node; the walk is asked for even where
-// the cache would have known. `closest` follows absent ids to all of the k closest nodes, where a find ends sooner.
+// the cache would have known.
 
 import { createHash, randomBytes } from 'node:crypto';
 import {
@@ -20,7 +20,6 @@ import type { Address, Library, PeerNode, Pingable, StartOptions } from './peer.
 const hub = new Hub();
 
 export const overTcp = library('disgover-tcp', () => tcp());
-export const overTcpToClosest = library('disgover-tcp-closest', () => tcp(), true);
 export const overTls = library('disgover-tls', () => tcp({ tls: mutualTls }));
 export const overWs = library('disgover-ws', () => ws());
 export const inMemory = library('disgover-memory', () => memory({ network: hub }));
@@ -34,20 +33,17 @@ export async function ofPackage(folder: string): Promise<Library> {
     '',
     '/transports/tcp',
   ]);
-  return library(folder, () => other.tcp(), false, other.Disgover);
+  return library(folder, () => other.tcp(), other.Disgover);
 }
 
-function library(name: string, transport: () => Transport, toClosest = false, engine = Disgover): Library {
+function library(name: string, transport: () => Transport, engine = Disgover): Library {
   return {
     name,
     finds: 'entities',
     k: 20,
     keyOf: (id) => createHash('sha256').update(id, 'base64').digest(),
     unusedId,
-    start: async (options) => {
-      const { misses, ...node } = await start(engine, transport(), options);
-      return { ...node, ...(!toClosest && { misses }) };
-    },
+    start: (options) => start(engine, transport(), options),
   };
 }
 
@@ -60,15 +56,14 @@ async function start(
   plain: Transport,
   options: StartOptions,
   isByHand = false,
-): Promise<PeerNode & Required<Pick<PeerNode, 'misses'>>> {
-  const { seeds, proves = true, isCrowded = false, counts = false } = options;
+): Promise<PeerNode> {
+  const { seeds, isCrowded = false, counts = false } = options;
   const transport = isCrowded && plain.name !== 'memory' ? new SparingTransport(plain) : plain;
   let requests = 0;
   if (counts) watchRequests(transport, () => requests++);
   const node = await engine.start({
     transport,
     seeds: seeds.map(contactOf),
-    ...(!proves && { id: unusedId() }),
   });
   return {
     address: { id: node.id, where: whereOf(node.contact), contact: node.contact },
@@ -89,10 +84,6 @@ async function start(
     },
     findCached: (id) => node.find(id),
     misses: async (id) => (await node.find(id)) === undefined,
-    findClosest: async (id) => {
-      const { steps } = await node.trace(id);
-      return steps.filter(({ type }) => type === 'answered').map(({ id: answered }) => answered);
-    },
     close: () => node.close(),
   };
 }

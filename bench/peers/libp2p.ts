@@ -66,7 +66,6 @@ interface Libp2p {
   };
   readonly peerRouting: {
     findPeer(id: PeerId): Promise<PeerInfo>;
-    getClosestPeers(key: Uint8Array): AsyncIterable<PeerInfo>;
   };
   getMultiaddrs(): readonly Multiaddr[];
   getConnections(): readonly unknown[];
@@ -180,12 +179,6 @@ function nodeOf(node: Libp2p): PeerNode {
         if ((fault as Error).name === 'NotFoundError') return undefined;
         throw fault;
       }
-    },
-    findClosest: async (sought) => {
-      const closest: string[] = [];
-      const { bytes } = peerIdFromString(sought).toMultihash();
-      for await (const peer of node.peerRouting.getClosestPeers(bytes)) closest.push(String(peer.id));
-      return closest;
     },
     close: () => node.stop(),
   };

@@ -4,7 +4,6 @@ import type { Library } from './peer.js';
 
 const libraries: Readonly<Record<string, () => Promise<Library>>> = {
   'disgover-tcp': async () => (await import('./disgover.js')).overTcp,
-  'disgover-tcp-closest': async () => (await import('./disgover.js')).overTcpToClosest,
   'disgover-tls': async () => (await import('./disgover.js')).overTls,
   'disgover-ws': async () => (await import('./disgover.js')).overWs,
   'disgover-memory': async () => (await import('./disgover.js')).inMemory,
@@ -12,12 +11,9 @@ const libraries: Readonly<Record<string, () => Promise<Library>>> = {
   'dht-rpc-early': async () => (await import('./dht-rpc.js')).dhtRpcEarly,
   'dht-rpc-store': async () => (await import('./dht-rpc.js')).dhtRpcStore,
   'dht-rpc-tuned': async () => (await import('./dht-rpc.js')).dhtRpcTuned,
-  'bittorrent-dht': async () => (await import('./bittorrent-dht.js')).bittorrentDht,
-  discover: async () => (await import('./discover.js')).discover,
   libp2p: async () => (await import('./libp2p.js')).libp2p,
   'libp2p-store': async () => (await import('./libp2p.js')).libp2pStore,
   'libp2p-tuned': async () => (await import('./libp2p.js')).libp2pTuned,
-  discv5: async () => (await import('./discv5.js')).discv5,
 };
 
 export const libraryNames: readonly string[] = Object.keys(libraries);

@@ -35,19 +35,15 @@ export interface PeerNode extends Pingable {
   register(): Promise<string>;
   /** Resolves to where the host is, `undefined` when the id was not found. `maxAgeMs`: where copies have an age; default 30 s. */
   find(id: string, maxAgeMs?: number): Promise<string | undefined>;
-  /** Looks for an id that nobody has, as an application does, and resolves to whether that ends with nothing. Absent: by `findClosest`, or `find`. */
+  /** Looks for an id that nobody has, as an application does, and resolves to whether that ends with nothing. */
   misses?(id: string): Promise<boolean>;
   /** A find that may use the cache. Absent if the library has none. */
   findCached?(id: string): Promise<unknown>;
-  /** Looks for an id that nobody has, and resolves to the ids of the nodes that it ends with. Absent: it ends with nobody in particular. */
-  findClosest?(id: string): Promise<readonly string[]>;
 }
 
 export interface StartOptions {
   /** Nodes to join through. */
   readonly seeds: readonly Address[];
-  /** Whether the node proves that its id is its own, where the library leaves the choice. Default true. */
-  readonly proves?: boolean;
   /** Whether there are so many nodes in the process that its open files are to be shared out. Default false. */
   readonly isCrowded?: boolean;
   /** Whether requests are counted, where that takes something put between the node and its sockets. Default false. */
@@ -58,7 +54,7 @@ export interface Library {
   readonly name: string;
   /** What `find` looks for: entities that a node hosts, or the nodes themselves. */
   readonly finds: 'entities' | 'nodes';
-  /** How many closest nodes `findClosest` ends with. */
+  /** The number of closest nodes that hold an entity. */
   readonly k: number;
   /** Where an id lies, by XOR distance. */
   keyOf(id: string): Uint8Array;

@@ -30,7 +30,7 @@ const announceAll = async ({ to, peers, seconds }: { to: Contact; peers: number;
     }
   };
   const all = Array.from({ length: peers }, async (_, i) => {
-    const peer = new BarePeer(true, undefined);
+    const peer = new BarePeer();
     await peer.listen();
     await Promise.all(Array.from({ length: IN_FLIGHT }, (_, j) => announce(peer, `${i} ${j}`)));
     await peer.close();

@@ -1,6 +1,5 @@
-// A peer made of sessions alone: it answers PING, and has nothing else of a node.
+// A peer made of sessions alone: it announces and answers PING, and has nothing else of a node.
 
-import { strictEqual } from 'node:assert/strict';
 import { tcp } from '../../support/built/disgover.js';
 import {
   Alarms,
@@ -18,31 +17,13 @@ import {
 export class BarePeer {
   readonly #runtime = new SystemRuntime();
   readonly #transport = tcp();
-  readonly #identity: Identity | undefined;
-  readonly #secrets: GroupSecrets;
-  #peerKeys = this.#nobody();
-  #pool: SessionPool | undefined;
-  contact: EncodedContact;
-  signatures = 0;
-
-  constructor(hasKeys: boolean, secret: Uint8Array | undefined) {
-    this.#identity = hasKeys ? Identity.generate() : undefined;
-    this.#secrets = new GroupSecrets(secret);
-    const id = this.#identity?.id ?? Buffer.from(this.#runtime.randomBytes(20)).toString('base64');
-    this.contact = EncodedContact.from({ id });
-    this.forget();
-  }
+  readonly #identity = Identity.generate();
+  contact = EncodedContact.from({ id: this.#identity.id });
+  readonly #pool = this.#newPool();
 
   async listen(): Promise<void> {
-    const transport = await this.#transport.listen((link) => this.#pool?.accept(link, 'tcp'));
+    const transport = await this.#transport.listen((link) => this.#pool.accept(link, 'tcp'));
     this.contact = EncodedContact.from({ ...this.contact.contact, transport });
-  }
-
-  async ask(other: EncodedContact): Promise<void> {
-    const session = await (this.#pool as SessionPool).dial(other);
-    const make = (requestId: number) => ({ type: 'ping', requestId, id: other.idBytes }) as const;
-    const pong = await session.pending.request(make, 'pong', {});
-    strictEqual(pong.contact?.id, other.id);
   }
 
   /** @throws DisgoverError with the code of a refusal, and what asking throws. */
@@ -50,38 +31,19 @@ export class BarePeer {
     other: EncodedContact,
     announced: readonly [EncodedContact, ...EncodedContact[]],
   ): Promise<void> {
-    const pool = this.#pool as SessionPool;
-    const session = pool.get(other) ?? (await pool.dial(other));
+    const session = this.#pool.get(other) ?? (await this.#pool.dial(other));
     const asked = { target: { key: announced[0].key }, announced, withdrawn: [] };
     await session.pending.request((requestId) => ({ type: 'findNode', requestId, ...asked }), 'nodes', {});
   }
 
-  get sessions(): number {
-    return this.#pool?.size ?? 0;
-  }
-
-  hangUp(): void {
-    this.#pool?.close();
-    this.#start();
-  }
-
-  forget(): void {
-    this.#peerKeys = this.#nobody();
-    this.hangUp();
-  }
-
   async close(): Promise<void> {
-    this.#pool?.close();
+    this.#pool.close();
     await this.#transport.close();
   }
 
-  #nobody(): PeerKeyCache {
-    return new PeerKeyCache(() => this.#runtime.randomBytes(32));
-  }
-
-  #start(): void {
+  #newPool(): SessionPool {
     const now = () => this.#runtime.now();
-    this.#pool = new SessionPool([this.#transport], {
+    return new SessionPool([this.#transport], {
       now,
       alarms: new Alarms(this.#runtime),
       handshake: {
@@ -90,12 +52,10 @@ export class BarePeer {
         nonce: () => this.#runtime.randomBytes(16),
         identity: this.#identity,
         requiresIdentity: false,
-        secrets: this.#secrets,
-        peerKeys: this.#peerKeys,
+        secrets: new GroupSecrets(undefined),
+        peerKeys: new PeerKeyCache(() => this.#runtime.randomBytes(32)),
         seenNonces: new SeenNonces(),
-        onSignature: () => {
-          this.signatures++;
-        },
+        onSignature: () => {},
       },
       roundTrip: new SharedRoundTrip(),
       onOpen: () => {},
