@@ -15,12 +15,16 @@ const defaults: { readonly [Name in KeyName]?: string } = {
   secret_file: 'DISGOVER_SECRET',
 };
 
-const parseArbiter = (text: string) => checkArbiter('--arbiter', text);
+const parsers: { readonly [Name in KeyName]?: (text: string) => unknown } = {
+  arbiter: (text) => checkArbiter('--arbiter', text),
+  // Unlike an agent, a command may join a group whose name is blank.
+  group: String,
+};
 
 export function addGroupFlags(command: Command): Command {
   command.optionsGroup('Options of the group:');
   for (const name of groupKeys) {
-    command.addOption(keyFlag(name, name === 'arbiter' ? parseArbiter : parseKey(name), defaults[name]));
+    command.addOption(keyFlag(name, parsers[name] ?? parseKey(name), defaults[name]));
   }
   return command;
 }
