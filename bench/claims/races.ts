@@ -2,8 +2,9 @@
 
 import { joinCluster } from '../../src/cluster/index.js';
 import type { Disgover } from '../../src/index.js';
-import { ActorNodes, OWNER_FAULTS } from '../../test/support/actor-nodes.js';
+import { fail, OWNER_FAULTS } from '../../test/support/owner-faults.js';
 import type { Figure } from '../../test/support/runs/figures.js';
+import { SimulatedGroup } from '../../test/support/simulated-group.js';
 import type { Parameters } from './flags.js';
 
 const REPLICAS = [3, 5, 20];
@@ -21,7 +22,7 @@ export async function races({ races: total, nodes: most, seed }: Parameters): Pr
   ];
   const counts = { races: 0, rejected: 0, notOne: 0, wrongContact: 0, loserFound: 0 };
   for (const [i, { size, replicas, isCluster }] of networks.entries()) {
-    const nodes = new ActorNodes(seed + i, { replicas }, { latencyMs });
+    const nodes = new SimulatedGroup(seed + i, { replicas }, { latencyMs });
     const race = async (name: string, hosts: readonly Disgover[], finder: Disgover) => {
       const claims = hosts.map((host, data) => host.claim({ name, data }).catch(() => undefined));
       const during = finder.find({ name }, { fresh: true }).catch(() => undefined);
@@ -46,7 +47,7 @@ export async function races({ races: total, nodes: most, seed }: Parameters): Pr
         const pick = () => staying[nodes.runtime.integer(staying.length)] as [string, Disgover];
         const churn = async (node: Disgover) => {
           await nodes.runtime.sleep(nodes.runtime.integer(60));
-          nodes.fail(node, 'killed');
+          nodes.kill(node);
           const next = await nodes.start(`new-${batch}`, [pick()[0]]);
           if (isCluster) await joinCluster(next);
         };
@@ -76,14 +77,14 @@ export async function takeOvers({ seed }: Parameters): Promise<Figure[]> {
   for (const fault of OWNER_FAULTS) {
     const times: number[] = [];
     for (const replicas of REPLICAS) {
-      const nodes = new ActorNodes(seed, { replicas }, { latencyMs });
+      const nodes = new SimulatedGroup(seed, { replicas }, { latencyMs });
       await nodes.run(async () => {
         await nodes.startMany(40);
         for (let i = 0; i < 10; i++) {
           await nodes.runtime.sleep(40_000);
           const [old, next] = nodes.some(2) as [Disgover, Disgover];
           await old.claim({ name: `cart-${i}` });
-          const heal = nodes.fail(old, fault);
+          const heal = fail(nodes, old, fault);
           const startedAt = nodes.runtime.now();
           const { isMine } = await next.claim({ name: `cart-${i}` });
           times.push(isMine ? (nodes.runtime.now() - startedAt) / 1_000 : Infinity);

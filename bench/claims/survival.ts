@@ -1,7 +1,7 @@
 // How many actors of living hosts are missed just after a share of 100 nodes has been killed at once.
 
-import { ActorNodes } from '../../test/support/actor-nodes.js';
 import type { Figure } from '../../test/support/runs/figures.js';
+import { SimulatedGroup } from '../../test/support/simulated-group.js';
 import type { Parameters } from './flags.js';
 
 const NODES = 100;
@@ -12,14 +12,14 @@ export async function survival({ seed }: Parameters): Promise<Figure[]> {
   const figures: Figure[] = [];
   for (const replicas of [3, 5, 20])
     for (const killed of [10, 30, 50]) {
-      const nodes = new ActorNodes(seed, { replicas });
+      const nodes = new SimulatedGroup(seed, { replicas });
       await nodes.run(async () => {
         await nodes.startMany(NODES);
         await nodes.runtime.sleep(60_000);
         const drawn = nodes.some(HOSTS + killed);
         const names = Array.from({ length: ACTORS }, (_, i) => `cart-${i}`);
         await Promise.all(names.map((name, i) => drawn[i % HOSTS]?.register({ name })));
-        for (const node of drawn.slice(HOSTS)) nodes.fail(node, 'killed');
+        for (const node of drawn.slice(HOSTS)) nodes.kill(node);
         const found = await Promise.all(
           names.map((name) =>
             nodes

@@ -1,9 +1,11 @@
 // How soon watchers see a change, and what idle watches cost. Both run in virtual time.
 
 import type { Disgover } from '../../src/index.js';
-import { ActorNodes } from '../../test/support/actor-nodes.js';
+import { fail } from '../../test/support/owner-faults.js';
+import { recordWatch } from '../../test/support/record-watch.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { summarize } from '../../test/support/runs/stats.js';
+import { SimulatedGroup } from '../../test/support/simulated-group.js';
 import type { Parameters } from './flags.js';
 
 const IDS = 100;
@@ -11,7 +13,7 @@ const WATCHERS_OF_AN_ID = 3;
 
 /** Each id is registered, changed, moved, ended and registered again. Then its host fails. */
 export async function notices({ nodes: size, seed }: Parameters): Promise<Figure[]> {
-  const nodes = new ActorNodes(seed, {}, { latencyMs: 50 });
+  const nodes = new SimulatedGroup(seed, {}, { latencyMs: 50 });
   const { runtime } = nodes;
   const times = { change: [] as number[], crash: [] as number[] };
   const afterCall: number[] = [];
@@ -24,7 +26,7 @@ export async function notices({ nodes: size, seed }: Parameters): Promise<Figure
     const pick = () => all[runtime.integer(all.length)] as Disgover;
     const ids = Array.from({ length: IDS }, (_, i) => {
       const name = `cart-${i}`;
-      const watches = Array.from({ length: WATCHERS_OF_AN_ID }, () => nodes.watch(pick(), name));
+      const watches = Array.from({ length: WATCHERS_OF_AN_ID }, () => recordWatch(nodes, pick(), name));
       return { name, watches, a: pick(), b: pick(), last: failing[i % failing.length] as Disgover };
     });
     type Id = (typeof ids)[number];
@@ -49,7 +51,7 @@ export async function notices({ nodes: size, seed }: Parameters): Promise<Figure
     const heals: (() => void)[] = [];
     await step('crash', undefined, () => {
       for (const [i, node] of failing.splice(0).entries())
-        heals.push(nodes.fail(node, i % 2 ? 'killed' : 'frozen'));
+        heals.push(fail(nodes, node, i % 2 ? 'killed' : 'paused'));
     });
     for (const heal of heals) heal();
   };
@@ -67,8 +69,8 @@ export async function notices({ nodes: size, seed }: Parameters): Promise<Figure
 
 /** The frames of the whole network, less those without watches. */
 export async function idle({ nodes: size, seed }: Parameters): Promise<Figure[]> {
-  const measure = async (count: number, prepare: (nodes: ActorNodes) => Promise<() => void>) => {
-    const nodes = new ActorNodes(seed, { replicas: count > 20 ? 20 : 5 });
+  const measure = async (count: number, prepare: (nodes: SimulatedGroup) => Promise<() => void>) => {
+    const nodes = new SimulatedGroup(seed, { replicas: count > 20 ? 20 : 5 });
     let requests = 0;
     const perSecond = async () => {
       await nodes.runtime.sleep(60_000);
@@ -91,11 +93,11 @@ export async function idle({ nodes: size, seed }: Parameters): Promise<Figure[]>
       const names = Array.from({ length: ids }, (_, i) => `cart-${i}`);
       await Promise.all(names.map((name) => nodes.any().register({ name })));
       const watcher = nodes.any();
-      return () => void names.map((name) => nodes.watch(watcher, name));
+      return () => void names.map((name) => recordWatch(nodes, watcher, name));
     });
   const ofOneId = await measure(size, async (nodes) => {
     await nodes.any().register({ name: 'cart' });
-    return () => void nodes.all.map((node) => nodes.watch(node, 'cart'));
+    return () => void nodes.all.map((node) => recordWatch(nodes, node, 'cart'));
   });
   return [
     { name: '1,000 watches at one of 20 nodes', value: await ofOneNode(1_000), unit: 'requests/s' },

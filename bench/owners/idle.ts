@@ -3,7 +3,7 @@
 import type { Figure } from '../../test/support/runs/figures.js';
 import { namesOf, own } from './claims.js';
 import type { Parameters } from './flags.js';
-import { type Build, current, NodesOfBuilds, releasedBuild } from './simulated.js';
+import { type Build, current, groupOf, releasedBuild } from './simulated.js';
 
 const OWNER = 'node-1';
 const SETTLE_MS = 60_000;
@@ -16,12 +16,12 @@ export async function idle(parameters: Parameters): Promise<Figure[]> {
   const earlier = released === undefined ? undefined : await releasedBuild(released);
 
   const measure = async (build: Build, size: number, count: number, leaseMs: number) => {
-    const nodes = new NodesOfBuilds(seed);
+    const nodes = groupOf(seed);
     // Each frame of the owner is a request or the answer to one, apart from a few handshakes.
     const traffic = nodes.network.trafficOf(OWNER);
     let frames = 0;
     const scenario = async () => {
-      await nodes.startManyOf(build, size);
+      await nodes.startMany(size, { build });
       await nodes.runtime.sleep(SETTLE_MS);
       const owner = nodes.get(OWNER);
       const names = namesOf(count);

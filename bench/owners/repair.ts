@@ -1,9 +1,10 @@
 // The bytes with which a group repairs its replicas after a join, a close and a crash. It runs in virtual time.
 
 import type { Figure } from '../../test/support/runs/figures.js';
+import type { SimulatedGroup } from '../../test/support/simulated-group.js';
 import { forEach, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
-import { type Build, current, NodesOfBuilds, releasedBuild } from './simulated.js';
+import { type Build, current, groupOf, releasedBuild } from './simulated.js';
 
 const NODES = 40;
 const NAMES_OF_A_NODE = 25;
@@ -14,28 +15,28 @@ const CHANGED = 'node-7';
 
 interface Change {
   /** Its bytes are not counted. */
-  before?(nodes: NodesOfBuilds): Promise<unknown>;
-  during?(nodes: NodesOfBuilds, build: Build): Promise<unknown>;
+  before?(nodes: SimulatedGroup): Promise<unknown>;
+  during?(nodes: SimulatedGroup, build: Build): Promise<unknown>;
 }
 
 const changes: Record<string, Change> = {
-  'a join': { during: (nodes, build) => nodes.startOf(build, 'newcomer', ['node-0']) },
+  'a join': { during: (nodes, build) => nodes.start('newcomer', ['node-0'], { build }) },
   'a close': { during: (nodes) => nodes.get(CHANGED).close() },
   'a crash': {
     // A quiet group would not notice the crash for many minutes, so all nodes look the crashed one up.
     before(nodes) {
       const { id } = nodes.get(CHANGED);
-      nodes.network.crash(CHANGED);
+      nodes.kill(CHANGED);
       return Promise.allSettled(nodes.all.filter((node) => node.id !== id).map((node) => node.trace(id)));
     },
   },
 };
 
 async function bytesAfter(change: Change, build: Build, replicas: number, seed: number): Promise<number> {
-  const nodes = new NodesOfBuilds(seed, replicas);
+  const nodes = groupOf(seed, replicas);
   let bytes = 0;
   await nodes.run(async () => {
-    await nodes.startManyOf(build, NODES);
+    await nodes.startMany(NODES, { build });
     for (const [host, node] of nodes.byName)
       await forEach(namesOf(NAMES_OF_A_NODE), (name) => node.register({ name: `${name} of ${host}` }));
     await nodes.runtime.sleep(SETTLE_MS);

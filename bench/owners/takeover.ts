@@ -3,8 +3,8 @@
 import { compareDistance } from '../../src/base/id/distance.js';
 import { keyOfId } from '../../src/base/id/key.js';
 import { type Disgover, idOf } from '../../src/index.js';
-import { ActorNodes } from '../../test/support/actor-nodes.js';
 import type { Figure } from '../../test/support/runs/figures.js';
+import { SimulatedGroup } from '../../test/support/simulated-group.js';
 import { namesOf, own, REPLICAS } from './claims.js';
 import type { Parameters } from './flags.js';
 import { latencyMs } from './simulated.js';
@@ -16,14 +16,14 @@ const UNRELATED_EVERY_MS = 250;
 const UNRELATED = 20;
 
 const faults = [
-  { title: 'killed host', fault: 'killed', mostSeconds: 8 },
-  { title: 'silent machine', fault: 'frozen', mostSeconds: 10 },
+  { title: 'killed host', silent: false, mostSeconds: 8 },
+  { title: 'silent machine', silent: true, mostSeconds: 10 },
 ] as const;
 
 export async function takeover({ takeovers, seed }: Parameters): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const { title, fault, mostSeconds } of faults) {
-    const nodes = new ActorNodes(seed, { replicas: REPLICAS }, { latencyMs });
+  for (const { title, silent, mostSeconds } of faults) {
+    const nodes = new SimulatedGroup(seed, { replicas: REPLICAS }, { latencyMs });
     const { runtime } = nodes;
     await nodes.run(async () => {
       await nodes.startMany(NODES);
@@ -40,12 +40,11 @@ export async function takeover({ takeovers, seed }: Parameters): Promise<Figure[
         const result = await next.claim({ name }).catch(() => undefined);
         return { isWon: result?.isMine === true, ms: runtime.now() - startedAt };
       };
-      const heal = nodes.fail(old, fault);
+      nodes.kill(old, { silent });
       const [taken, unrelated] = await Promise.all([
         Promise.all(names.map((name) => claim(name))),
         Promise.all(newNames.map((name, i) => claim(name, (i + 1) * UNRELATED_EVERY_MS))),
       ]);
-      heal();
 
       const slowest = (claims: typeof taken) => claims.reduce((most, { ms }) => Math.max(most, ms), 0);
       const failed = [...taken, ...unrelated].filter(({ isWon }) => !isWon).length;

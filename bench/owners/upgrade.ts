@@ -4,11 +4,12 @@
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { shuffle } from '../../test/support/choose.js';
 import type { Figure } from '../../test/support/runs/figures.js';
+import type { SimulatedGroup } from '../../test/support/simulated-group.js';
 import { ActorHost } from './actor-host.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
 import { type Entry, judge, runningIn, type Verdict } from './journal.js';
-import { type Build, current, NodesOfBuilds, releasedBuild } from './simulated.js';
+import { type Build, current, groupOf, releasedBuild } from './simulated.js';
 
 const HOSTS = 20;
 const NAMES = namesOf(400);
@@ -26,8 +27,8 @@ interface Member {
 }
 
 /** Simulated hosts under load. */
-class Group {
-  readonly nodes: NodesOfBuilds;
+class LoadedHosts {
+  readonly nodes: SimulatedGroup;
   readonly members: Member[] = [];
   /** The hosts that serve, the oldest first. */
   serving: Member[] = [];
@@ -35,8 +36,8 @@ class Group {
   #started = 0;
 
   constructor(seed: number) {
-    this.nodes = new NodesOfBuilds(seed);
     this.#random = new SeededRandom(seed);
+    this.nodes = groupOf(seed);
   }
 
   some(count: number): Member[] {
@@ -48,7 +49,7 @@ class Group {
     const start = async (build: Build): Promise<Member> => {
       const [name, seed] = [`node-${this.#started++}`, this.#random.integer(2 ** 32)];
       const seeds = this.some(SEEDS).map((member) => member.name);
-      const node = await this.nodes.startOf(build, name, seeds);
+      const node = await this.nodes.start(name, seeds, { build });
       const entries: Entry[] = [];
       const host = new ActorHost(node, this.nodes.runtime, (entry) => entries.push(entry));
       void host.work({ names: NAMES, rate: RATE, seed });
@@ -62,7 +63,7 @@ class Group {
   /** The hosts close at once, or are killed. */
   async remove(leaving: readonly Member[], how: 'close' | 'kill'): Promise<void> {
     this.serving = this.serving.filter((member) => !leaving.includes(member));
-    if (how === 'kill') for (const { name } of leaving) this.nodes.network.crash(name);
+    if (how === 'kill') for (const { name } of leaving) this.nodes.kill(name);
     await Promise.all(leaving.map(({ host }) => host.close({ withdraw: how === 'close' })));
   }
 
@@ -82,7 +83,7 @@ class Group {
 }
 
 /** `next` is the new build, or the earlier one again. */
-type Story = (group: Group, earlier: Build, next: Build) => Promise<void>;
+type Story = (group: LoadedHosts, earlier: Build, next: Build) => Promise<void>;
 
 const stories: Record<string, Story> = {
   /** Three times, a quarter of the hosts closes and is replaced, and then one is killed and replaced. */
@@ -119,7 +120,7 @@ export async function upgrade({ released, seed: first, seeds }: Parameters): Pro
   const play = async (story: Story, next: Build) => {
     const verdicts: Verdict[] = [];
     for (let seed = first; seed < first + seeds; seed++) {
-      const group = new Group(seed);
+      const group = new LoadedHosts(seed);
       await group.nodes.run(async () => {
         try {
           await story(group, earlier, next);

@@ -5,7 +5,7 @@ import type { Figure } from '../../test/support/runs/figures.js';
 import { meanOf } from '../../test/support/runs/stats.js';
 import { namesOf, own } from './claims.js';
 import type { Parameters } from './flags.js';
-import { current, NodesOfBuilds } from './simulated.js';
+import { groupOf } from './simulated.js';
 
 const NODES = 25;
 const CLAIMS = 2 * NODES;
@@ -17,11 +17,11 @@ const SETTLED_MS = 45_000;
 
 /** The frames of the whole network. The hosts claim the names in turn. */
 async function framesOf(seed: number, ageMs: number, claims: number): Promise<number> {
-  const nodes = new NodesOfBuilds(seed);
+  const nodes = groupOf(seed);
   const { runtime, network } = nodes;
   let frames = 0;
   await nodes.run(async () => {
-    await nodes.startManyOf(current, NODES);
+    await nodes.startMany(NODES);
     await runtime.sleep(ageMs);
     const before = network.counts.frames;
     const calls = namesOf(claims).map(async (name, i) => {

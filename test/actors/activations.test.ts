@@ -2,10 +2,16 @@ import { once } from 'node:events';
 import { expect } from 'chai';
 import { type ActorsOptions, actors } from '../../src/actors/index.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
-import { amongOwners, type OwnerNodes } from '../support/owner-nodes.js';
+import { amongOwners, hostRange, ownersSeenBy } from '../support/owner-nodes.js';
+import type { SimulatedGroup } from '../support/simulated-group.js';
 
 /** Its actors take a second to start and to stop, and write that into the log. */
-function hostAt(nodes: OwnerNodes, host: string, log: string[], options?: Partial<ActorsOptions<string>>) {
+function hostAt(
+  nodes: SimulatedGroup,
+  host: string,
+  log: string[],
+  options?: Partial<ActorsOptions<string>>,
+) {
   return actors(nodes.get(host), {
     prefix: 'room/',
     data: { host },
@@ -30,12 +36,15 @@ async function ownerAt(host: Host, name = 'a') {
 }
 
 const withHosts =
-  (scenario: (hosts: [Host, Host, Host], log: string[], nodes: OwnerNodes) => Promise<void>, options = {}) =>
+  (
+    scenario: (hosts: [Host, Host, Host], log: string[], nodes: SimulatedGroup) => Promise<void>,
+    options = {},
+  ) =>
   () =>
     amongOwners(
       (nodes) => {
         const log: string[] = [];
-        const hosts = nodes.range(1, 4).map((host) => hostAt(nodes, host, log, options));
+        const hosts = hostRange(1, 4).map((host) => hostAt(nodes, host, log, options));
         return scenario(hosts as [Host, Host, Host], log, nodes);
       },
       { count: 6 },
@@ -66,9 +75,10 @@ describe('an actor', () => {
 
   it(
     'takes no call when its host resumes from a pause that was longer than the lease',
-    withHosts(async ([one, two], _log, { network, runtime }) => {
+    withHosts(async ([one, two], _log, nodes) => {
+      const { runtime } = nodes;
       await one.locate('a');
-      const resume = network.startProcess('node-1').pause();
+      const resume = nodes.pause('node-1');
       await runtime.sleep(1_000);
       expect(await ownerAt(two)).to.equal('node-2');
       const owner = ownerAt(one);
@@ -79,9 +89,10 @@ describe('an actor', () => {
 
   it(
     'rejects a call whose handler returns after a pause that was longer than the lease',
-    withHosts(async ([one, two], _log, { network, runtime }) => {
+    withHosts(async ([one, two], _log, nodes) => {
+      const { runtime } = nodes;
       await one.locate('a');
-      const process = network.startProcess('node-1');
+      const process = nodes.processOf('node-1');
       const call = one.call('a', () => new Promise<void>((resolve) => process.setTimer(1, resolve)));
       const resume = process.pause();
       await runtime.sleep(1_000);
@@ -94,7 +105,7 @@ describe('an actor', () => {
   it(
     'learns from stillOwns that it has lost its name, in a timer that fires first after a pause',
     withHosts(async (_hosts, _log, nodes) => {
-      const process = nodes.network.startProcess('node-4');
+      const process = nodes.processOf('node-4');
       const seen: boolean[] = [];
       const one = hostAt(nodes, 'node-4', [], {
         activate(_name, { signal, stillOwns }) {
@@ -131,7 +142,7 @@ describe('an actor', () => {
   it('is located with a single PING by a host that holds its replica', () =>
     amongOwners(
       async (nodes) => {
-        const [one, two] = nodes.range(0, 2).map((host) => hostAt(nodes, host, []));
+        const [one, two] = hostRange(0, 2).map((host) => hostAt(nodes, host, []));
         await one?.locate('a');
         const { frames } = nodes.network.counts;
         expect(await ownerAt(two as Host)).to.equal('node-0');
@@ -192,7 +203,7 @@ describe('an actor', () => {
       expect(one.counters).to.include({ active: 1, activated: 1, deactivated: 0 });
       await nodes.runtime.sleep(3_000);
       expect(log.at(-1)).to.equal('node-1 has stopped a: idle');
-      expect(await nodes.ownersSeenBy('node-2', ['room/a'])).to.deep.equal([undefined]);
+      expect(await ownersSeenBy(nodes, 'node-2', ['room/a'])).to.deep.equal([undefined]);
     }),
   );
 
@@ -300,7 +311,7 @@ describe('a host that drains', () => {
       const owner = ownerAt(slow);
       await nodes.runtime.sleep(1_000);
       expect(await nodes.msOf(slow.drain())).to.be.within(10_000, 10_500);
-      expect(await owner).to.be.oneOf(nodes.range(1, 4));
+      expect(await owner).to.be.oneOf(hostRange(1, 4));
       expect(log).to.deep.equal(['node-4 has stopped a: lost']);
     }),
   );

@@ -5,7 +5,7 @@ import { LOCAL_VIEW } from '../../src/base/local-view.js';
 import { DisgoverError, idOf } from '../../src/index.js';
 import { VirtualRuntime } from '../../src/testing/index.js';
 import { expectCode } from '../support/expect-code.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 
 const offer = { id: idOf('offer') };
 
@@ -28,7 +28,7 @@ describe('a host that looks for another one to take an actor', () => {
   });
 
   it('finds the only other host of a large group, although its routing table lacks that node @slow', () => {
-    const nodes = new SimulatedNodes(1, { k: 4 });
+    const nodes = new SimulatedGroup(1, { k: 4 });
     return nodes.run(async () => {
       await nodes.startMany(60);
       const node = nodes.get('node-0');

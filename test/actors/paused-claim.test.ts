@@ -1,12 +1,10 @@
 import { expect } from 'chai';
 import { type Actors, actors } from '../../src/actors/index.js';
-import { Disgover } from '../../src/index.js';
-import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
-import { memory } from '../../transports/memory/index.js';
+import type { VirtualRuntime } from '../../src/testing/index.js';
+import { type Repair, SimulatedGroup } from '../support/simulated-group.js';
 
 interface Host {
-  readonly process: ReturnType<SimulatedNetwork['startProcess']>;
-  readonly node: Disgover;
+  pause(): Repair;
   readonly rooms: Actors<string>;
 }
 
@@ -15,26 +13,26 @@ function withThreeHosts(
   seed: number,
   story: (hosts: [Host, Host, Host], runtime: VirtualRuntime) => Promise<void>,
 ) {
-  const runtime = new VirtualRuntime({ seed });
-  const network = new SimulatedNetwork(runtime, { latencyMs: 5 });
+  const group = new SimulatedGroup(seed, {}, { latencyMs: 5 });
+  const { runtime } = group;
   const hosts: Host[] = [];
-  return runtime.run(async () => {
+  return group.run(async () => {
     for (const host of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) {
-      const process = network.startProcess(host);
-      const seeds = hosts.map(({ node }) => node.contact);
-      const node = await Disgover.start({ transport: memory({ network, host }), runtime: process, seeds });
-      hosts.push({ process, node, rooms: actors(node, { prefix: 'r/', activate: () => host }) });
+      const node = await group.start(host, [...group.byName.keys()]);
+      hosts.push({
+        pause: () => group.pause(host),
+        rooms: actors(node, { prefix: 'r/', activate: () => host }),
+      });
     }
     await runtime.sleep(5_000);
     await story(hosts as [Host, Host, Host], runtime);
-    await Promise.all(hosts.map(({ node }) => node.close({ timeoutMs: 0 })));
   });
 }
 
 describe('a call whose claim stays undecided', () => {
   function afterPauseOfOthers(pauseMs: number, check: (outcome: unknown) => void) {
     return withThreeHosts(1, async ([caller, ...others], runtime) => {
-      for (const { process } of others) runtime.setTimer(pauseMs, process.pause());
+      for (const { pause } of others) runtime.setTimer(pauseMs, pause());
       const first = caller.rooms.locate('x').catch(() => {});
       await runtime.sleep(8_000);
       const second = caller.rooms.locate('x');
@@ -56,7 +54,7 @@ describe('a host that pauses in the middle of a claim', () => {
       withThreeHosts(43, async ([paused, successor], runtime) => {
         const first = paused.rooms.locate('x');
         await runtime.sleep(pauseAtMs);
-        runtime.setTimer(8_000, paused.process.pause());
+        runtime.setTimer(8_000, paused.pause());
         await runtime.sleep(100);
         await Promise.all([first, successor.rooms.locate('x')]);
         // The successor's actor stops when it is idle.
@@ -73,7 +71,7 @@ describe('a host that pauses in the middle of a claim', () => {
             return (await rooms.locate(`x${round}`)).isMine;
           });
           await runtime.sleep(5 * round);
-          runtime.setTimer(4_000, hosts[0].process.pause());
+          runtime.setTimer(4_000, hosts[0].pause());
           expect(await Promise.all(calls)).to.include(true);
           await runtime.sleep(15_000);
         }

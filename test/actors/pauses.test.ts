@@ -1,16 +1,17 @@
 import { expect } from 'chai';
 import { type ActivateContext, type Actors, actors } from '../../src/actors/index.js';
-import { amongOwners, namesOf, type OwnerNodes } from '../support/owner-nodes.js';
+import { amongOwners, claimAll, claimAt, namesOf } from '../support/owner-nodes.js';
+import type { SimulatedGroup } from '../support/simulated-group.js';
 
 const LEASE_MS = 5_000;
 const OWNER = 'node-1';
 
 /** An actor is the context of its activation. */
-class Group {
-  readonly nodes: OwnerNodes;
+class RoomHosts {
+  readonly nodes: SimulatedGroup;
   readonly #rooms = new Map<string, Actors<ActivateContext>>();
 
-  constructor(nodes: OwnerNodes) {
+  constructor(nodes: SimulatedGroup) {
     this.nodes = nodes;
   }
 
@@ -30,20 +31,20 @@ class Group {
 
   /** Resolves when the hosts run again, before they have seen any event. */
   async pause(ms: number, hosts = [...this.nodes.byName.keys()], meanwhile?: () => unknown): Promise<void> {
-    const resumes = hosts.map((host) => this.nodes.network.startProcess(host).pause());
+    const resumes = hosts.map((host) => this.nodes.pause(host));
     await Promise.all([this.nodes.runtime.sleep(ms), meanwhile?.()]);
     for (const resume of resumes) resume();
   }
 }
 
-type Story = (group: Group, actor: ActivateContext, nodes: OwnerNodes) => Promise<void>;
+type Story = (group: RoomHosts, actor: ActivateContext, nodes: SimulatedGroup) => Promise<void>;
 
 const withActor =
   (story: Story, options = {}) =>
   () =>
     amongOwners(
       async (nodes) => {
-        const group = new Group(nodes);
+        const group = new RoomHosts(nodes);
         const actor = (await group.call()) as ActivateContext;
         await nodes.runtime.sleep(3_000);
         await story(group, actor, nodes);
@@ -74,8 +75,8 @@ describe('a host of actors after a pause', () => {
 
   it(
     'returns the result of a call that was running',
-    withActor(async (group, _actor, { network }) => {
-      const process = network.startProcess(OWNER);
+    withActor(async (group, _actor, nodes) => {
+      const process = nodes.processOf(OWNER);
       const call = group.at(OWNER).call('a', () => new Promise<void>((done) => process.setTimer(1, done)));
       await group.pause(7_000);
       expect(await call).to.include({ isMine: true });
@@ -107,8 +108,8 @@ describe('a host of actors after a pause', () => {
   it(
     'loses its plain claims, whose takeover costs no actor',
     withActor(async (group, actor, nodes) => {
-      const claims = await nodes.claimAll(OWNER, namesOf(2), { leaseMs: LEASE_MS });
-      await group.pause(7_000, [OWNER], () => nodes.claim('node-2'));
+      const claims = await claimAll(nodes, OWNER, namesOf(2), { leaseMs: LEASE_MS });
+      await group.pause(7_000, [OWNER], () => claimAt(nodes, 'node-2'));
       expect(await group.call()).to.equal(actor);
       expect(claims.map(({ lost }) => lost.aborted)).to.deep.equal([true, true]);
     }),
@@ -123,7 +124,7 @@ describe('a host of actors after a pause', () => {
     }),
   );
 
-  const doubts: Record<string, (group: Group, nodes: OwnerNodes) => unknown> = {
+  const doubts: Record<string, (group: RoomHosts, nodes: SimulatedGroup) => unknown> = {
     async 'a successor has come and gone'(group, nodes) {
       // The cut keeps the notice of the takeover from the owner.
       const heal = nodes.cutOff(OWNER);
@@ -133,15 +134,14 @@ describe('a host of actors after a pause', () => {
     },
     'a node is silent': (_group, nodes) => nodes.cutOff('node-2'),
     'a node has left': (_group, nodes) => nodes.take('node-2').close(),
-    'a node has joined': (_group, nodes) => nodes.start('new'),
+    'a node has joined': (_group, nodes) => nodes.start('new', ['node-0']),
     async 'a node has joined and left'(_group, nodes) {
-      nodes.network.partition([OWNER], ['new']);
-      await nodes.start('new');
+      nodes.cutOff(OWNER, { from: ['new'] });
+      await nodes.start('new', ['node-0']);
       await nodes.take('new').close();
     },
     async 'a node has restarted without seeds'(_group, nodes) {
       nodes.kill('node-2');
-      nodes.network.restart('node-2');
       await nodes.start('node-2', []);
     },
   };

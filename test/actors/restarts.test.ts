@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import { actors } from '../../src/actors/index.js';
 import { localViewOf } from '../../src/base/local-view.js';
 import { type Disgover, idOf } from '../../src/index.js';
-import { amongOwners, namesOf, type OwnerNodes, withKey } from '../support/owner-nodes.js';
+import { amongOwners, claimAll, claimAt, namesOf, withKey } from '../support/owner-nodes.js';
+import type { SimulatedGroup } from '../support/simulated-group.js';
 
 const NAMES = namesOf(50);
 const DOWN_MS = 1_000;
@@ -16,14 +17,13 @@ function locateAll(node: Disgover) {
 }
 
 /** The story begins when a host with actors and plain claims has just crashed. */
-function afterCrash(key: number, story: (nodes: OwnerNodes) => Promise<void>) {
-  const crash = async (nodes: OwnerNodes) => {
-    await locateAll(await nodes.start('owner', undefined, withKey(SAME_KEY)));
-    await nodes.claimAll('owner', NAMES, { leaseMs: 5_000 });
+function afterCrash(key: number, story: (nodes: SimulatedGroup) => Promise<void>) {
+  const crash = async (nodes: SimulatedGroup) => {
+    await locateAll(await nodes.start('owner', ['node-0'], withKey(SAME_KEY)));
+    await claimAll(nodes, 'owner', NAMES, { leaseMs: 5_000 });
     await nodes.runtime.sleep(15_000);
     nodes.kill('owner');
-    nodes.network.restart('owner');
-    const restarted = nodes.runtime.sleep(DOWN_MS).then(() => nodes.start('owner', undefined, withKey(key)));
+    const restarted = nodes.runtime.sleep(DOWN_MS).then(() => nodes.start('owner', ['node-0'], withKey(key)));
     await Promise.all([story(nodes), restarted]);
   };
   return amongOwners(crash, { count: 4, replicas: 20 });
@@ -41,7 +41,7 @@ describe('a host of actors that crashes, and restarts at its address', () => {
 
     it(`with ${which} key keeps its plain claims for 10 s, which does not delay its actors`, () =>
       afterCrash(key, async (nodes) => {
-        const claimMs = nodes.msOf(nodes.claim('node-1'));
+        const claimMs = nodes.msOf(claimAt(nodes, 'node-1'));
         await nodes.runtime.sleep(500);
         expect(await nodes.msOf(locateAll(nodes.get('node-1')))).to.be.below(DOWN_MS + 500);
         expect(await claimMs).to.be.above(10_000);

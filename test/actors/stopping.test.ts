@@ -1,48 +1,35 @@
 import { expect } from 'chai';
 import { type Actors, type ActorsOptions, actors } from '../../src/actors/index.js';
-import { Disgover } from '../../src/index.js';
-import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
-import { memory } from '../../transports/memory/index.js';
+import type { VirtualRuntime } from '../../src/testing/index.js';
 import { expectCode } from '../support/expect-code.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 
 type Rooms = Actors<string>;
 
 interface Story {
   readonly runtime: VirtualRuntime;
-  readonly network: SimulatedNetwork;
+  readonly group: SimulatedGroup;
   readonly log: string[];
   /** Three hosts, which share the runtime. Each actor is the name of its host. */
   start(options?: Partial<ActorsOptions<string>>): Promise<[Rooms, Rooms, Rooms]>;
 }
 
 const story = (play: (story: Story) => Promise<void>) => async () => {
-  const runtime = new VirtualRuntime({ seed: 1 });
-  const network = new SimulatedNetwork(runtime, { latencyMs: 5 });
+  const group = new SimulatedGroup(1, {}, { latencyMs: 5 });
+  const { runtime } = group;
   const log: string[] = [];
-  const nodes: Disgover[] = [];
   const start: Story['start'] = async (options) => {
     const hosts = [];
     for (const host of ['one', 'two', 'three']) {
-      const seeds = nodes.map(({ contact }) => contact);
-      const node = await Disgover.start({ transport: memory({ network, host }), seeds, runtime });
-      nodes.push(node);
+      const node = await group.start(host, [...group.byName.keys()], { runtime });
       const rooms = actors(node, { prefix: 'room/', activate: () => host, ...options });
       rooms.on('deactivated', ({ name, reason }) => log.push(`${host} has stopped ${name}: ${reason}`));
       hosts.push(rooms);
     }
     return hosts as [Rooms, Rooms, Rooms];
   };
-  await runtime.run(async () => {
-    await play({ runtime, network, log, start });
-    await Promise.all(nodes.map((node) => node.close()));
-  });
+  await group.run(() => play({ runtime, group, log, start }));
 };
-
-async function msOf(runtime: VirtualRuntime, work: Promise<unknown>): Promise<number> {
-  const from = runtime.now();
-  await work;
-  return runtime.now() - from;
-}
 
 describe('the stop of an actor', () => {
   it(
@@ -94,21 +81,21 @@ describe('the stop of an actor', () => {
   for (const workMs of [20, 700, 6_000])
     it(
       `ends under steady calls of ${workMs} ms, and fails none${workMs === 20 ? ' @slow' : ''}`,
-      story(async ({ runtime, start }) => {
+      story(async ({ runtime, group, start }) => {
         const [one] = await start();
         await one.locate('a');
         const calls = Array.from({ length: 2_000 }, (_, i) =>
           runtime.sleep(10 * i).then(() => one.call('a', () => runtime.sleep(workMs))),
         );
         await runtime.sleep(1_000);
-        expect(await msOf(runtime, one.drain())).to.be.below(4 * workMs + 100);
+        expect(await group.msOf(one.drain())).to.be.below(4 * workMs + 100);
         await Promise.all(calls);
       }),
     );
 
   it(
     'ends although two actors keep calling each other, and fails no call',
-    story(async ({ runtime, start }) => {
+    story(async ({ runtime, group, start }) => {
       const [one] = await start();
       await Promise.all([one.locate('a'), one.locate('b')]);
       const transfer = (from: string, to: string) =>
@@ -117,13 +104,17 @@ describe('the stop of an actor', () => {
         runtime.sleep(10 * i).then(() => (i % 2 === 0 ? transfer('a', 'b') : transfer('b', 'a'))),
       );
       await runtime.sleep(1_000);
-      expect(await msOf(runtime, one.drain())).to.be.below(3_000);
+      expect(await group.msOf(one.drain())).to.be.below(3_000);
       await Promise.all(calls);
     }),
   );
 
   describe('whose `deactivate` calls another actor', () => {
-    async function stopAll({ runtime, start }: Story, friends: Record<string, string>, saveMs: number) {
+    async function stopAll(
+      { runtime, group, start }: Story,
+      friends: Record<string, string>,
+      saveMs: number,
+    ) {
       const results: Record<string, unknown> = {};
       const [one] = await start({
         async deactivate(_actor, { name }) {
@@ -136,7 +127,7 @@ describe('the stop of an actor', () => {
         },
       });
       await Promise.all([...'abc'].map((name) => one.locate(name)));
-      return { ms: await msOf(runtime, one.drain()), results };
+      return { ms: await group.msOf(one.drain()), results };
     }
 
     it(
@@ -177,9 +168,10 @@ describe('the stop of an actor', () => {
 
   it(
     'does not happen at a host that a simulation has crashed, even when its node is closed',
-    story(async ({ network, log, start }) => {
+    story(async ({ group: { network }, log, start }) => {
       const [one, two] = await start();
       await one.locate('a');
+      // Not `kill`: the node must stay open, and its timers must run.
       network.crash('one');
       expect((await two.locate('a')).isMine).to.equal(true);
       network.restart('one');
@@ -191,10 +183,9 @@ describe('the stop of an actor', () => {
 
 describe('a host without another node', () => {
   it('says at once that it needs `expect: 1`', async () => {
-    const runtime = new VirtualRuntime({ seed: 1 });
-    const network = new SimulatedNetwork(runtime);
-    await runtime.run(async () => {
-      const node = await Disgover.start({ transport: memory({ network }), runtime });
+    await new SimulatedGroup().run(async (group) => {
+      const { runtime } = group;
+      const node = await group.start('one');
       const call = actors(node, { prefix: 'room/', activate: () => 0 }).locate('a');
       await runtime.sleep(1);
       expect(
@@ -204,7 +195,6 @@ describe('a host without another node', () => {
           .join(),
       ).to.include('expect: 1');
       await expectCode(call, 'ERR_CLAIM_UNDECIDED');
-      await node.close();
     });
   });
 });

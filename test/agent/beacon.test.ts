@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { startBeacon } from '../../src/agent/beacon.js';
-import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../support/simulated-group.js';
 
 describe('startBeacon', () => {
   it('asks a seed that has come back, at the configured interval', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
       await nodes.start('near');
       const node = await nodes.start('n', [], { seeds: [addressOf('near'), addressOf('far')] });

@@ -8,7 +8,7 @@ import { descriptionOf, greatest } from '../../src/plugin.js';
 import { checkArbiter } from '../../src/testing/arbiter-kit/check-arbiter.js';
 import { identityOf } from '../support/agent-machines.js';
 import { outcome, put, remove, restart, story } from '../support/simulated-agents.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 
 const rankOf = ({ data }: Contact) => (typeof data === 'number' ? data : 0);
 const priority = greatest(
@@ -62,7 +62,7 @@ describe('byPrefix', () => {
   });
 
   it('carries signed names, sets, standbys and claims among 24 nodes with 3 replicas @slow', async () => {
-    const nodes = new SimulatedNodes(1, { replicas: 3, logger });
+    const nodes = new SimulatedGroup(1, { replicas: 3, logger });
     await nodes.run(async () => {
       for (let i = 0; i < 24; i++) await nodes.start(`n${i}`, i ? ['n0'] : [], mixed(`key ${i}`));
       const [a, b, c] = [nodes.get('n1'), nodes.get('n2'), nodes.get('n3')];
@@ -125,7 +125,7 @@ describe('byPrefix', () => {
   );
 
   it('is the remedy in the warning about a signed set', async () => {
-    const nodes = new SimulatedNodes(1, { logger });
+    const nodes = new SimulatedGroup(1, { logger });
     const signedSet = () => signed({ inner: gSet({ path: 'workers' }) });
     await nodes.run(async () => {
       for (const [i, options] of [signedSet(), byPrefix({ a: signedSet() }), mixed('key')].entries())

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { StoredRows } from '../../src/cluster/index.js';
-import { listed, SimulatedClusters, stateOf } from '../support/clusters.js';
+import { Clusters, listed, stateOf } from '../support/clusters.js';
 import { StoreInMemory } from '../support/directory-members.js';
 import { idOf } from '../support/ids.js';
 
@@ -24,23 +24,23 @@ class NotingStore extends StoreInMemory {
 
 describe('a dns node that missed 100 updates of a host, and returns when the host is dead', () => {
   it('gets exactly these 100 from another dns node @slow', async () => {
-    const world = new SimulatedClusters(1);
-    await world.run(async () => {
+    const world = new Clusters();
+    await world.group.run(async () => {
       await world.join('dns-1', [], { performs: ['dns'] });
       await world.join('host', ['dns-1'], { performs: ['host'] });
       const store = new NotingStore(idOf('host'));
       await world.join('dns-2', ['dns-1'], { performs: ['dns'], store });
       const register = async (from: number, to: number) => {
-        for (let i = from; i < to; i++) await world.get('host').register({ id: idOf(`entity ${i}`) });
+        for (let i = from; i < to; i++) await world.group.get('host').register({ id: idOf(`entity ${i}`) });
       };
       await register(0, 50);
       await world.until(['dns-1', 'dns-2'], (cluster) => listed(cluster).length === 50);
-      await world.get('dns-2').close({ withdraw: false });
+      await world.group.get('dns-2').close({ withdraw: false });
 
       const known = store.numbers.splice(0);
       await register(50, 150);
       await world.until(['dns-1'], (cluster) => listed(cluster).length === 150);
-      world.network.crash('host');
+      world.group.kill('host');
       await world.until(['dns-1'], (cluster) => stateOf(cluster, 'host') === 'dead');
 
       await world.join('dns-2', ['dns-1'], { performs: ['dns'], store });

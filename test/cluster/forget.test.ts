@@ -3,16 +3,16 @@
 import { expect } from 'chai';
 import { wallClock } from '../../src/base/runtime/wall-clock.js';
 import { type Cluster, observeCluster } from '../../src/cluster/index.js';
-import { count, listed, names, SimulatedClusters, stateOf } from '../support/clusters.js';
+import { Clusters, count, listed, names, stateOf } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 import { outcome, put, remove, story } from '../support/simulated-agents.js';
 
 const last = idOf('node-3');
 
 /** Four members. */
-const inCluster = (run: (world: SimulatedClusters, first: Cluster) => Promise<void>) => () => {
-  const world = new SimulatedClusters(1);
-  return world.run(async () => {
+const inCluster = (run: (world: Clusters, first: Cluster) => Promise<void>) => () => {
+  const world = new Clusters();
+  return world.group.run(async () => {
     await world.joinMany(4);
     await world.runtime.sleep(15_000);
     await run(world, world.clusters()[0] as Cluster);
@@ -32,10 +32,10 @@ describe('cluster.forget', () => {
     it(
       `removes a ${state} member at all members and observers`,
       inCluster(async (world, first) => {
-        const observer = await observeCluster(await world.start('observer', ['node-0']));
+        const observer = await observeCluster(await world.group.start('observer', ['node-0']));
         const endedAt = wallClock(world.runtime);
-        if (state === 'dead') world.network.crash('node-3');
-        else await world.get('node-3').close();
+        if (state === 'dead') world.group.kill('node-3');
+        else await world.group.get('node-3').close();
         await world.runtime.sleep(15_000);
         expect(first.members().find(({ id }) => id === last)?.endedAt).to.be.closeTo(endedAt, 10_000);
         expect(first.forget(last)).to.equal(true);
@@ -49,9 +49,9 @@ describe('cluster.forget', () => {
   it(
     'reaches a member that was cut off meanwhile @slow',
     inCluster(async (world, first) => {
-      world.network.crash('node-3');
+      world.group.kill('node-3');
       await world.runtime.sleep(15_000);
-      const heal = world.network.partition(['node-2'], names(2));
+      const heal = world.group.cutOff('node-2', { from: names(2) });
       first.forget(last);
       await world.runtime.sleep(60_000);
       heal();
@@ -63,8 +63,8 @@ describe('cluster.forget', () => {
   it(
     'lets a member return that was only cut off',
     inCluster(async (world, first) => {
-      await world.get('node-3').register({ id: idOf('db') });
-      const heal = world.network.partition(['node-3'], names(3));
+      await world.group.get('node-3').register({ id: idOf('db') });
+      const heal = world.group.cutOff('node-3', { from: names(3) });
       await world.runtime.sleep(60_000);
       expect(first.forget(last)).to.equal(true);
       await world.runtime.sleep(5_000);

@@ -2,26 +2,27 @@
 
 import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.js';
-import { count, SimulatedClusters } from '../support/clusters.js';
+import { Clusters, count } from '../support/clusters.js';
 import { StoreInMemory } from '../support/directory-members.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 
 const FORMER = 200;
 const ROUND_TRIP_MS = 20;
 
 describe(`a join after ${FORMER} members have left`, () => {
   it('gets all of them and their rows in few frames and round trips, and does not spread them again @slow', async () => {
-    const world = new SimulatedClusters(1, {}, { latencyMs: ROUND_TRIP_MS / 2 });
-    const { runtime, network } = world;
-    await world.run(async () => {
+    const world = new Clusters(new SimulatedGroup(1, {}, { latencyMs: ROUND_TRIP_MS / 2 }));
+    const { runtime, network } = world.group;
+    await world.group.run(async () => {
       await world.joinMany(2);
       for (let i = 0; i < FORMER; i++) {
         const cluster = await world.join(`former-${i}`, ['node-0']);
         await cluster.services.register('web', { data: {} });
         await runtime.sleep(300);
-        await world.get(`former-${i}`).close();
+        await world.group.get(`former-${i}`).close();
       }
       await runtime.sleep(60_000);
-      const node = await world.start('newcomer', ['node-0']);
+      const node = await world.group.start('newcomer', ['node-0']);
       await runtime.sleep(2_000);
       const store = new StoreInMemory();
       const before = { ...network.counts, at: runtime.now() };

@@ -2,16 +2,17 @@
 
 import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.js';
-import { count, listed, names, SimulatedClusters, stateOf } from '../support/clusters.js';
+import { Clusters, count, listed, names, stateOf } from '../support/clusters.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 
 const run =
-  (scenario: (world: SimulatedClusters) => Promise<void>, seed = 1) =>
+  (scenario: (world: Clusters) => Promise<void>, seed = 1) =>
   async () => {
-    const world = new SimulatedClusters(seed);
-    await world.run(() => scenario(world));
+    const world = new Clusters(new SimulatedGroup(seed));
+    await world.group.run(() => scenario(world));
   };
 
 describe('a cluster', () => {
@@ -36,11 +37,11 @@ describe('a cluster', () => {
       await world.joinMany(2);
       const [a, b] = world.clusters();
       expect(a?.members()).to.have.deep.members(b?.members() as object[]);
-      await world.get('node-0').register({ id: idOf('printer') });
+      await world.group.get('node-0').register({ id: idOf('printer') });
       expect(await world.until(names(2), (cluster) => listed(cluster).join() === 'printer')).to.be.at.most(
         100,
       );
-      await world.get('node-0').unregister(idOf('printer'));
+      await world.group.get('node-0').unregister(idOf('printer'));
       expect(await world.until(names(2), (cluster) => listed(cluster).length === 0)).to.be.at.most(100);
     }),
   );
@@ -49,7 +50,7 @@ describe('a cluster', () => {
     'sends a newcomer the earlier registrations',
     run(async (world) => {
       await world.joinMany(1);
-      for (const name of ['one', 'two']) await world.get('node-0').register({ id: idOf(name) });
+      for (const name of ['one', 'two']) await world.group.get('node-0').register({ id: idOf(name) });
       expect(listed(await world.join('new', ['node-0']))).to.deep.equal(['one', 'two']);
     }),
   );
@@ -59,9 +60,9 @@ describe('a cluster', () => {
       `of ${members} drops a killed process and its registrations within 3 seconds`,
       run(async (world) => {
         await world.joinMany(members);
-        await world.get('node-1').register({ id: idOf('printer') });
+        await world.group.get('node-1').register({ id: idOf('printer') });
         await world.runtime.sleep(10_000);
-        world.network.crash('node-1');
+        world.group.kill('node-1');
         const rest = names(members).filter((name) => name !== 'node-1');
         const ms = await world.until(rest, (cluster) => stateOf(cluster, 'node-1') === 'dead');
         expect(ms).to.be.at.most(3_000);
@@ -73,14 +74,14 @@ describe('a cluster', () => {
     'lists a member that cannot be dialled as alive until it crashes @slow',
     run(async (world) => {
       await world.joinMany(5);
-      await joinCluster(await world.start('page', ['node-0'], { listen: false }));
+      await joinCluster(await world.group.start('page', ['node-0'], { listen: false }));
       const states = new Set<string | undefined>();
       for (let second = 0; second < sized(60, 180); second++) {
         await world.runtime.sleep(1_000);
         for (const cluster of world.clusters()) states.add(stateOf(cluster, 'page'));
       }
       expect([...states]).to.deep.equal(['alive']);
-      world.network.crash('page');
+      world.group.kill('page');
       await world.until(names(5), (cluster) => stateOf(cluster, 'page') === 'dead', 20_000);
     }),
   );
@@ -91,10 +92,10 @@ describe('a cluster', () => {
       run(async (world) => {
         await world.joinMany(5);
         await world.runtime.sleep(10_000);
-        world.network.freeze('node-4');
+        const resume = world.group.pause('node-4');
         const isDead = await world.until(names(4), (cluster) => stateOf(cluster, 'node-4') === 'dead');
         await world.runtime.sleep(20_000);
-        world.network.thaw('node-4');
+        resume();
         const isBack = await world.until(names(5), (cluster) => count(cluster, 'alive') === 5);
         expect(isDead).to.be.at.most(8_000);
         expect(isBack).to.be.at.most(5_000);
@@ -106,10 +107,10 @@ describe('a cluster', () => {
     run(async (world) => {
       await world.joinMany(5);
       await world.runtime.sleep(10_000);
-      for (const name of ['node-1', 'node-2', 'node-4']) world.network.crash(name);
+      for (const name of ['node-1', 'node-2', 'node-4']) world.group.kill(name);
       const rest = ['node-0', 'node-3'];
       expect(await world.until(rest, (cluster) => count(cluster, 'dead') === 3)).to.be.at.most(5_000);
-      await world.get('node-0').register({ id: idOf('printer') });
+      await world.group.get('node-0').register({ id: idOf('printer') });
       expect(await world.until(rest, (cluster) => listed(cluster).length === 1)).to.be.at.most(1_000);
     }),
   );
@@ -118,9 +119,9 @@ describe('a cluster', () => {
     'learns at once that a member has left',
     run(async (world) => {
       await world.joinMany(5);
-      await world.get('node-1').register({ id: idOf('printer') });
+      await world.group.get('node-1').register({ id: idOf('printer') });
       await world.runtime.sleep(10_000);
-      await world.get('node-1').close();
+      await world.group.get('node-1').close();
       const rest = names(5).filter((name) => name !== 'node-1');
       expect(await world.until(rest, (cluster) => stateOf(cluster, 'node-1') === 'left')).to.be.at.most(300);
       expect(world.clusters(rest).flatMap(listed)).to.deep.equal([]);
@@ -132,7 +133,7 @@ describe('a cluster', () => {
     run(async (world) => {
       await world.joinMany(20);
       await world.runtime.sleep(10_000);
-      const registered = world.get('node-7').register({ id: idOf('route') });
+      const registered = world.group.get('node-7').register({ id: idOf('route') });
       expect(await world.until(names(20), (cluster) => listed(cluster).length === 1)).to.be.at.most(2_000);
       await registered;
     }),
@@ -144,7 +145,7 @@ describe('a cluster', () => {
       for (const name of names(5))
         await world.join(name, name === 'node-0' ? [] : ['node-0'], { automatic: false });
       await world.runtime.sleep(10_000);
-      for (const name of names(5)) await world.get(name).register({ id: idOf(`of ${name}`) });
+      for (const name of names(5)) await world.group.get(name).register({ id: idOf(`of ${name}`) });
       await world.runtime.sleep(60_000);
       expect(world.clusters().map((cluster) => listed(cluster).length)).to.deep.equal(Array(5).fill(1));
       for (let step = 0; step < 5; step++) for (const cluster of world.clusters()) await cluster.gossipOnce();
@@ -160,8 +161,8 @@ describe('a cluster', () => {
         await world.join('node-0', [], { automatic: false }),
         await world.join('node-1', ['node-0'], { automatic: false }),
       ];
-      for (const name of ['a', 'b']) await world.get('node-0').register({ id: idOf(name) });
-      await world.get('node-1').register({ id: idOf('c') });
+      for (const name of ['a', 'b']) await world.group.get('node-0').register({ id: idOf(name) });
+      await world.group.get('node-1').register({ id: idOf('c') });
       expect(await first.gossipOnce()).to.deep.equal({ with: second.me.id, sent: 2, received: 1 });
       expect([first, second].map(listed)).to.deep.equal([
         ['a', 'b', 'c'],
@@ -179,7 +180,7 @@ describe('a cluster', () => {
         for (const name of all)
           await world.join(name, name === all[0] ? [] : [all[0] as string], { probeMs });
         await world.runtime.sleep(10_000);
-        world.network.partition(all.slice(0, 2), all.slice(2));
+        world.group.cutOff(all.slice(0, 2), { from: all.slice(2) });
         return world.until(all.slice(0, 2), (cluster) => stateOf(cluster, all[2] as string) === 'dead');
       };
       expect(await silentMs(200)).to.be.below(2_000);
@@ -190,7 +191,7 @@ describe('a cluster', () => {
   it(
     'is found through nodes that are not members',
     run(async (world) => {
-      await world.start('seed');
+      await world.group.start('seed');
       for (const name of names(3)) await world.join(name, ['seed']);
       expect(await world.until(names(3), (cluster) => count(cluster, 'alive') === 3)).to.be.at.most(1_000);
     }),
@@ -200,7 +201,7 @@ describe('a cluster', () => {
     'never suspects a member that cannot be dialled, and is not suspected by it',
     run(async (world) => {
       await world.joinMany(4);
-      const guest = await joinCluster(await world.start('guest', ['node-0'], { listen: false }));
+      const guest = await joinCluster(await world.group.start('guest', ['node-0'], { listen: false }));
       const states = new Set<string>();
       for (let second = 0; second < sized(60, 120); second++) {
         await world.runtime.sleep(1_000);
@@ -216,10 +217,10 @@ describe('a cluster', () => {
     run(async (world) => {
       await world.joinMany(10);
       await world.runtime.sleep(30_000);
-      const heal = world.network.partition(names(5), names(5, 5));
+      const heal = world.group.cutOff(names(5), { from: names(5, 5) });
       await world.until(names(10), (cluster) => count(cluster, 'dead') === 5);
-      await world.get('node-1').register({ id: idOf('here') });
-      await world.get('node-8').register({ id: idOf('there') });
+      await world.group.get('node-1').register({ id: idOf('here') });
+      await world.group.get('node-8').register({ id: idOf('there') });
       await world.runtime.sleep(sized(120_000, 300_000));
       expect(world.clusters(['node-0', 'node-9']).map(listed)).to.deep.equal([['here'], ['there']]);
       heal();
@@ -232,12 +233,12 @@ describe('a cluster', () => {
     'drops the old registrations of a host that restarts with its id, even if its clock was set back',
     run(async (world) => {
       await world.joinMany(3);
-      await world.get('node-2').register({ id: idOf('old') });
+      await world.group.get('node-2').register({ id: idOf('old') });
       await world.runtime.sleep(5_000);
-      await world.get('node-2').close({ withdraw: false });
+      await world.group.get('node-2').close({ withdraw: false });
       world.runtime.shiftClock(-3_600_000);
       const again = await world.join('node-2', ['node-0']);
-      await world.get('node-2').register({ id: idOf('new') });
+      await world.group.get('node-2').register({ id: idOf('new') });
       await world.until(
         names(3),
         (cluster) => count(cluster, 'alive') === 3 && listed(cluster).join() === 'new',
@@ -247,9 +248,9 @@ describe('a cluster', () => {
   );
 
   it('refuses invalid options', async () => {
-    const world = new SimulatedClusters(1);
-    await world.run(async () => {
-      const node = await world.start('a');
+    const world = new Clusters();
+    await world.group.run(async () => {
+      const node = await world.group.start('a');
       for (const options of [
         { roles: [] },
         { performs: 'printer' },

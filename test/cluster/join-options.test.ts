@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { joinCluster, observeCluster } from '../../src/cluster/index.js';
-import { SimulatedClusters } from '../support/clusters.js';
+import { Clusters } from '../support/clusters.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 
-const run = (scenario: (world: SimulatedClusters) => Promise<void>) => async () => {
-  const world = new SimulatedClusters(1);
-  await world.run(() => scenario(world));
+const run = (scenario: (world: Clusters) => Promise<void>) => async () => {
+  const world = new Clusters();
+  await world.group.run(() => scenario(world));
 };
 
 describe('joinCluster', () => {
@@ -24,7 +24,7 @@ describe('joinCluster', () => {
     it(
       `refuses ${JSON.stringify(options)}`,
       run(async (world) => {
-        const node = await world.start('a', []);
+        const node = await world.group.start('a', []);
         const fault = await expectCode(joinCluster(node, options as object), 'ERR_BAD_OPTION');
         expect(fault.message).to.contain(told);
         expect((await joinCluster(node)).me.state).to.equal('alive');
@@ -36,11 +36,11 @@ describe('joinCluster', () => {
     run(async (world) => {
       const cluster = await world.join('a');
       for (const again of [joinCluster, observeCluster]) {
-        const fault = await expectCode(again(world.get('a')), 'ERR_BAD_OPTION');
+        const fault = await expectCode(again(world.group.get('a')), 'ERR_BAD_OPTION');
         expect(fault.message).to.contain('already: first call leave()');
       }
       await cluster.leave();
-      expect((await joinCluster(world.get('a'))).me.state).to.equal('alive');
+      expect((await joinCluster(world.group.get('a'))).me.state).to.equal('alive');
     }),
   );
 
@@ -48,7 +48,7 @@ describe('joinCluster', () => {
     'rejects if the node closes meanwhile',
     run(async (world) => {
       await world.joinMany(2);
-      const node = await world.start('late', ['node-0']);
+      const node = await world.group.start('late', ['node-0']);
       const joining = expectCode(joinCluster(node), 'ERR_CLOSED');
       await node.close();
       await joining;

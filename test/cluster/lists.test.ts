@@ -4,14 +4,14 @@ import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import { type Cluster, type ClusterChange, joinCluster, service } from '../../src/cluster/index.js';
 import { idOf } from '../support/ids.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 
 const printing = service<number>('printing');
 
 /** Three members, `a`, `b` and `c`. */
 const inCluster =
-  (run: (nodes: SimulatedNodes, clusters: [Cluster, Cluster, Cluster]) => Promise<void>) => () => {
-    const nodes = new SimulatedNodes(1);
+  (run: (nodes: SimulatedGroup, clusters: [Cluster, Cluster, Cluster]) => Promise<void>) => () => {
+    const nodes = new SimulatedGroup(1);
     return nodes.run(async () => {
       const clusters: Cluster[] = [];
       for (const name of ['a', 'b', 'c'])
@@ -41,7 +41,7 @@ describe('the lists of a cluster', () => {
       await c.services.register(printing, { data: 2, id: { name: '2' } });
       await nodes.runtime.sleep(1_000);
       expect(c.services.find(printing).map(({ data }) => data)).to.deep.equal([1, 2]);
-      nodes.network.crash('b');
+      nodes.kill('b');
       await nodes.runtime.sleep(5_000);
       expect(c.services.find(printing).map(({ data }) => data)).to.deep.equal([2]);
       await nodes.get('a').close();
@@ -116,7 +116,7 @@ describe('the lists of a cluster', () => {
       expect(nodes.runtime.now()).to.equal(before);
       await nodes.get('a').register({ id: idOf('x'), data: 2 });
       expect((await find('c', true))?.data).to.equal(2);
-      nodes.network.crash('a');
+      nodes.kill('a');
       await nodes.runtime.sleep(5_000);
       expect((await find('c'))?.data).to.equal(1);
     }),
@@ -131,7 +131,7 @@ describe('the lists of a cluster', () => {
         await nodes.get('a').register({ id: idOf('leader'), data: 'a' });
         await nodes.runtime.sleep(1_000);
         expect(leader()).to.deep.equal(['a', 'a', 'a']);
-        if (end === 'crashes') nodes.network.crash('a');
+        if (end === 'crashes') nodes.kill('a');
         else await nodes.get('a').unregister(idOf('leader'));
         await nodes.runtime.sleep(5_000);
         expect(leader().slice(1)).to.deep.equal(['b', 'b']);
@@ -139,7 +139,7 @@ describe('the lists of a cluster', () => {
     );
 
   it('have a set with the members of all hosts, and without those of a host that has died @slow', async () => {
-    const nodes = new SimulatedNodes(1, gSet({ path: 'workers', leases: true }));
+    const nodes = new SimulatedGroup(1, gSet({ path: 'workers', leases: true }));
     await nodes.run(async () => {
       const clusters: Cluster[] = [];
       for (const name of ['a', 'b', 'c']) {
@@ -158,7 +158,7 @@ describe('the lists of a cluster', () => {
         ]);
       const all = { workers: ['a', 'b', 'c'] };
       expect(await workers()).to.deep.equal([all, all]);
-      nodes.network.crash('b');
+      nodes.kill('b');
       await nodes.runtime.sleep(5_000);
       const rest = { workers: ['a', 'c'] };
       expect(await workers()).to.deep.equal([rest, rest]);
@@ -169,7 +169,7 @@ describe('the lists of a cluster', () => {
     it(`keep a set ${leases ? 'with' : 'without'} leases findable for other nodes when one of its hosts has died @slow`, async () => {
       const hosts = ['a', 'b', 'c'];
       for (const dying of hosts) {
-        const nodes = new SimulatedNodes(1, gSet({ path: 'workers', leases }));
+        const nodes = new SimulatedGroup(1, gSet({ path: 'workers', leases }));
         await nodes.run(async () => {
           for (const name of [...hosts, 'd']) {
             await joinCluster(await nodes.start(name, name === 'a' ? [] : ['a']));
@@ -178,7 +178,7 @@ describe('the lists of a cluster', () => {
           for (const name of hosts)
             await nodes.get(name).register({ id: idOf('pool'), data: { workers: [name] } });
           await nodes.runtime.sleep(1_000);
-          nodes.network.crash(dying);
+          nodes.kill(dying);
           await nodes.runtime.sleep(5_000);
           const guest = await nodes.start('guest', ['d'], { listen: false });
           const found = await guest.find<{ workers: string[] }>(idOf('pool'));

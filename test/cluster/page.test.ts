@@ -1,13 +1,13 @@
 import { expect } from 'chai';
-import { SimulatedClusters } from '../support/clusters.js';
+import { Clusters } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 
 describe('cluster.page', () => {
   it('takes its size from limit, or else from most', () => {
-    const world = new SimulatedClusters(1);
-    return world.run(async () => {
+    const world = new Clusters();
+    return world.group.run(async () => {
       await world.joinMany(2);
-      for (let i = 0; i < 5; i++) await world.get('node-0').register({ id: idOf(`entity-${i}`) });
+      for (let i = 0; i < 5; i++) await world.group.get('node-0').register({ id: idOf(`entity-${i}`) });
       await world.runtime.sleep(5_000);
       const [cluster] = world.clusters();
       const sizes = [{}, { limit: 2 }, { most: 3 }, { limit: 2, most: 3 }].map(

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai';
 import type { ClusterChange } from '../../src/cluster/index.js';
-import { count, listed, names, SimulatedClusters } from '../support/clusters.js';
+import { Clusters, count, listed, names } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 import { splitAndHeal } from '../support/partitions.js';
 
@@ -20,11 +20,11 @@ describe('members that return from a partition', () => {
     });
 
   it('end no registration through a newcomer that has learned from them that the others are dead', () => {
-    const world = new SimulatedClusters(1);
-    return world.run(async () => {
+    const world = new Clusters();
+    return world.group.run(async () => {
       await world.joinMany(4);
-      for (const name of names(3)) await world.get(name).register({ id: idOf(`at ${name}`) });
-      const heal = world.network.partition(names(3), ['node-3', 'newcomer']);
+      for (const name of names(3)) await world.group.get(name).register({ id: idOf(`at ${name}`) });
+      const heal = world.group.cutOff(names(3), { from: ['node-3', 'newcomer'] });
       await world.runtime.sleep(60_000);
       const newcomer = await world.join('newcomer', ['node-3']);
       expect(count(newcomer, 'dead')).to.equal(3);

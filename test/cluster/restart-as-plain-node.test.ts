@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.js';
 import { withKey } from '../support/owner-nodes.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 
 describe('a member that restarts at once as a plain node', () => {
   for (const [seed, listen] of [1, 2, 3].flatMap((seed) => [[seed, true] as const, [seed, false] as const]))
     it(`is found by members that watch its name (${listen ? 'it listened' : 'it was client-only'}, seed ${seed})`, () => {
-      const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 2, max: 30 } });
+      const nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 2, max: 30 } });
       const name = 'mail';
       return nodes.run(async () => {
         const members = [await nodes.start('a'), await nodes.start('b', ['a'])];

@@ -2,22 +2,22 @@
 
 import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.js';
-import { listed, SimulatedClusters } from '../support/clusters.js';
+import { Clusters, listed } from '../support/clusters.js';
 import { StoreInMemory } from '../support/directory-members.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 import { sized } from '../support/size.js';
 
-const run = (scenario: (world: SimulatedClusters) => Promise<void>) => async () => {
-  const world = new SimulatedClusters(1);
-  await world.run(() => scenario(world));
+const run = (scenario: (world: Clusters) => Promise<void>) => async () => {
+  const world = new Clusters();
+  await world.group.run(() => scenario(world));
 };
 
 /** Bytes of contacts that came to the host since. */
-const received = (world: SimulatedClusters, name: string) => world.network.trafficOf(name).receivedBytes;
+const received = (world: Clusters, name: string) => world.group.network.trafficOf(name).receivedBytes;
 
 /** As if the process had been killed. */
-const end = (world: SimulatedClusters, name: string) => world.get(name).close({ timeoutMs: 0 });
+const end = (world: Clusters, name: string) => world.group.get(name).close({ timeoutMs: 0 });
 
 describe('a member with a store', () => {
   it(
@@ -34,7 +34,7 @@ describe('a member with a store', () => {
       await world.until(['b'], (cluster) => cluster.list().length === rows);
       await end(world, 'b');
       await services.register('lamp');
-      const node = await world.start('b', ['a']);
+      const node = await world.group.start('b', ['a']);
       // As a holder, it also gets its share of the copies.
       await world.runtime.sleep(500);
       const before = received(world, 'b');
@@ -50,7 +50,7 @@ describe('a member with a store', () => {
       const store = new StoreInMemory();
       await world.join('a');
       await world.join('b', ['a'], { store });
-      await world.get('a').register({ id: idOf('lamp') });
+      await world.group.get('a').register({ id: idOf('lamp') });
       await world.until(['b'], (cluster) => listed(cluster).join() === 'lamp');
       for (const name of ['a', 'b']) await end(world, name);
       expect(listed(await world.join('b', [], { store }))).to.deep.equal([]);
@@ -66,11 +66,11 @@ describe('a member with a store', () => {
       const store = new StoreInMemory();
       await world.join('a');
       await world.join('b', ['a'], { store });
-      for (const name of ['old', 'kept']) await world.get('b').register({ id: idOf(name) });
+      for (const name of ['old', 'kept']) await world.group.get('b').register({ id: idOf(name) });
       await end(world, 'b');
       const restarted = await world.join('b', ['a'], { store });
       expect(listed(restarted)).to.deep.equal([]);
-      await world.get('b').register({ id: idOf('kept') });
+      await world.group.get('b').register({ id: idOf('kept') });
       await world.until(['a', 'b'], (cluster) => listed(cluster).join() === 'kept');
     }),
   );
@@ -84,9 +84,9 @@ describe('a member with a store', () => {
 });
 
 describe('joinCluster with `restore`', () => {
-  const register = async (world: SimulatedClusters, names: readonly string[]) => {
+  const register = async (world: Clusters, names: readonly string[]) => {
     for (const name of names) {
-      await world.get('b').register({ id: idOf(name) });
+      await world.group.get('b').register({ id: idOf(name) });
       await world.runtime.sleep(500);
     }
   };

@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.js';
-import { listed, SimulatedClusters } from '../support/clusters.js';
+import { Clusters, listed } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 
 describe('members that cannot be dialled', () => {
   it('learn of each other and their registrations through a dialable member, and are never suspected', async () => {
-    const world = new SimulatedClusters(1);
-    await world.run(async () => {
+    const world = new Clusters();
+    await world.group.run(async () => {
       const clusters = [await world.join('node-0')];
       for (const name of ['page-1', 'page-2'])
-        clusters.push(await joinCluster(await world.start(name, ['node-0'], { listen: false })));
-      await world.get('page-1').register({ id: idOf('printer') });
+        clusters.push(await joinCluster(await world.group.start(name, ['node-0'], { listen: false })));
+      await world.group.get('page-1').register({ id: idOf('printer') });
       await world.runtime.sleep(1_000);
       expect(clusters.map(listed)).to.deep.equal([['printer'], ['printer'], ['printer']]);
       const states = new Set<string>();
@@ -25,7 +25,7 @@ describe('members that cannot be dialled', () => {
           );
       }
       expect([...states]).to.deep.equal(['alive,alive,alive']);
-      await world.get('page-1').close();
+      await world.group.get('page-1').close();
       await world.runtime.sleep(1_000);
       expect(clusters.filter((_, i) => i !== 1).map(listed)).to.deep.equal([[], []]);
     });

@@ -2,13 +2,13 @@
 
 import { expect } from 'chai';
 import type { Cluster } from '../../src/cluster/index.js';
-import { SimulatedClusters } from '../support/clusters.js';
+import { Clusters } from '../support/clusters.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 
-const run = (scenario: (world: SimulatedClusters) => Promise<void>) => async () => {
-  const world = new SimulatedClusters(1);
-  await world.run(() => scenario(world));
+const run = (scenario: (world: Clusters) => Promise<void>) => async () => {
+  const world = new Clusters();
+  await world.group.run(() => scenario(world));
 };
 
 /** What a member waits for, as this one reads it. */
@@ -29,7 +29,7 @@ describe('a member that requires a role', () => {
       await world.join('dns', ['other'], { performs: ['dns'] });
       const all = ['other', 'host', 'dns'];
       expect(await world.until(all, (cluster) => waits(cluster, 'host') === undefined)).to.be.at.most(1_000);
-      world.network.crash('dns');
+      world.group.kill('dns');
       await world.until(['other', 'host'], (cluster) => waits(cluster, 'host') === 'dns', 5_000);
     }),
   );
@@ -79,7 +79,7 @@ describe('a member that needs a role', () => {
     run(async (world) => {
       const waiting = expectCode(world.join('host', [], { needs: ['dns'] }), 'ERR_CLOSED');
       await world.runtime.sleep(5_000);
-      await world.get('host').close();
+      await world.group.get('host').close();
       await waiting;
     }),
   );

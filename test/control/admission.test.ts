@@ -28,7 +28,7 @@ describe('a cluster with a control plane', () => {
       await world.runtime.sleep(10_000);
       expect(world.clusters(['a'])[0]?.members()).to.have.length(1);
       expect(b.control?.member).to.equal(undefined);
-      await expectCode(world.get('b').find('eA=='), 'ERR_NO_NODES');
+      await expectCode(world.group.get('b').find('eA=='), 'ERR_NO_NODES');
       isOpen = true;
       expect(await world.until(['a', 'b'], (cluster) => cluster.members().length === 2)).to.be.at.most(3_000);
     }),
@@ -41,10 +41,10 @@ describe('a cluster with a control plane', () => {
       await world.join('b', ['a']);
       await world.runtime.sleep(10_000);
       const states: string[] = [];
-      world.get('b').on('state', ({ state }) => states.push(state));
+      world.group.get('b').on('state', ({ state }) => states.push(state));
       await world.runtime.sleep(30_000);
       expect(states).to.deep.equal([]);
-      expect(world.get('b').bootstrap.state).to.equal('isolated');
+      expect(world.group.get('b').bootstrap.state).to.equal('isolated');
     }),
   );
 
@@ -86,8 +86,8 @@ describe('a cluster with a control plane', () => {
       await world.join('b', ['a'], { control: world.controller() });
       await world.join('c', ['a']);
       const { term = 0 } = world.clusters(['c'])[0]?.control ?? {};
-      await world.get('a').close();
-      await world.until(['b', 'c'], ({ control }) => control?.leader === world.get('b').id);
+      await world.group.get('a').close();
+      await world.until(['b', 'c'], ({ control }) => control?.leader === world.group.get('b').id);
       const d = await world.join('d', ['c']);
       await world.until(['d'], ({ control }) => control?.member !== undefined);
       expect(d.control?.term).to.be.above(term);
@@ -115,9 +115,9 @@ describe('a cluster with a control plane', () => {
       const a = await world.begin();
       await world.join('b', ['a']);
       await world.join('c', ['a']);
-      await world.get('b').close();
+      await world.group.get('b').close();
       await world.join('b', ['a']);
-      await world.get('c').close();
+      await world.group.get('c').close();
       await world.runtime.sleep(30_000);
       expect(a.control?.members).to.equal(2);
       expect(a.members().filter(({ state }) => state === 'alive')).to.have.length(2);
@@ -134,7 +134,7 @@ describe('a cluster with a control plane', () => {
         for await (const change of a.watch())
           if (change.type === 'member' && change.member.id === me.id) states.push(change.member.state);
       })();
-      await world.get('b').close();
+      await world.group.get('b').close();
       await world.until(['a'], ({ control }) => control.members === 1);
       expect(a.members().find(({ id }) => id === me.id)?.state).to.equal('left');
       await a.leave();
@@ -148,10 +148,10 @@ describe('a cluster with a control plane', () => {
     controlled(async (world) => {
       await world.begin();
       for (const name of ['b', 'c', 'd']) await world.join(name, ['a']);
-      world.network.crash('a');
+      world.group.kill('a');
       await world.until(['d'], ({ control }) => control.state === 'degraded');
-      world.network.crash('b');
-      await world.get('c').close();
+      world.group.kill('b');
+      await world.group.get('c').close();
       const [d] = world.clusters(['d']);
       const states = new Set<string>();
       // A leader would end the membership of a dead member after 10 minutes.
@@ -167,9 +167,9 @@ describe('a cluster with a control plane', () => {
     'refuses a node without a key, and a node that has not asked to join',
     controlled(async (world) => {
       await world.begin();
-      const bare = await world.start('bare', ['a'], { id: 'YmFyZQ==', identity: undefined });
+      const bare = await world.group.start('bare', ['a'], { id: 'YmFyZQ==', identity: undefined as never });
       await expectCode(bare.ping('memory://a:1'), 'ERR_KEY_REQUIRED');
-      const quiet = await world.start('quiet', ['a']);
+      const quiet = await world.group.start('quiet', ['a']);
       await expectCode(quiet.ping('memory://a:1'), 'ERR_NOT_ADMITTED');
     }),
   );
@@ -180,14 +180,14 @@ describe('a cluster with a control plane', () => {
       const control = world.controller();
       await world.begin({ control });
       for (const name of ['b', 'c']) await world.join(name, ['a']);
-      await world.get('b').register({ id: idOf('printer') });
+      await world.group.get('b').register({ id: idOf('printer') });
       await world.until(['a', 'c'], (cluster) => listed(cluster).length === 1);
-      const wake = world.network.partition(['c'], ['a', 'b']);
-      await world.get('b').unregister(idOf('printer'));
+      const wake = world.group.cutOff('c', { from: ['a', 'b'] });
+      await world.group.get('b').unregister(idOf('printer'));
       await control.log?.newEpoch();
       await world.runtime.sleep(120_000);
       const codes = new Set<string>();
-      for (const name of ['a', 'b']) world.get(name).on('refused', ({ code }) => codes.add(code));
+      for (const name of ['a', 'b']) world.group.get(name).on('refused', ({ code }) => codes.add(code));
       wake();
       await world.until(['a', 'b', 'c'], ({ control }) => control?.epoch === 2);
       await world.until(['a', 'b', 'c'], (cluster) => count(cluster, 'alive') === 3);
@@ -202,7 +202,7 @@ describe('a cluster with a control plane', () => {
       const a = await world.begin();
       for (const name of ['b', 'c']) await world.join(name, ['a']);
       const before = world.clusters(['c'])[0]?.control?.member;
-      const back = world.network.partition(['c'], ['a', 'b']);
+      const back = world.group.cutOff('c', { from: ['a', 'b'] });
       await world.runtime.sleep(600_000);
       await world.until(['a'], ({ control }) => control?.members === 2, 400_000);
       back();
@@ -219,12 +219,12 @@ describe('a cluster with a control plane', () => {
       await world.begin({ control: a });
       await world.join('x');
       await world.join('y', ['x']);
-      await a.approve(world.get('x').id);
-      world.get('x').setSeeds([world.get('a').contact]);
+      await a.approve(world.group.get('x').id);
+      world.group.get('x').setSeeds([world.group.get('a').contact]);
       await world.until(['x'], ({ control }) => control.member !== undefined);
       await world.runtime.sleep(45_000);
       for (const cluster of world.clusters(['a', 'x'])) expect(count(cluster, 'alive')).to.equal(2);
-      await a.approve(world.get('y').id);
+      await a.approve(world.group.get('y').id);
       await world.until(['a', 'x', 'y'], (cluster) => count(cluster, 'alive') === 3);
     }),
   );

@@ -13,14 +13,14 @@ describe('a member with requireControl', () => {
     'admits no removed node after a restart without a store, and becomes a member again @slow',
     recovering(async (world) => {
       const control = await world.begin('abx', {}, (name) => [name === 'b' ? 'a' : 'b']);
-      world.get('a').setSeeds(['memory://b:1']);
+      world.group.get('a').setSeeds(['memory://b:1']);
       await control.remove(world.idOf('x'));
       await world.stop('bx');
-      const heal = world.network.partition(['a'], ['b', 'x']);
+      const heal = world.group.cutOff('a', { from: ['b', 'x'] });
       const b = await world.join('b', [], { requireControl: true });
-      await world.get('b').register({ id: idOf('inner') });
+      await world.group.get('b').register({ id: idOf('inner') });
       const x = await world.join('x', ['b']);
-      await world.get('x').register({ id: idOf('outer') });
+      await world.group.get('x').register({ id: idOf('outer') });
       await world.runtime.sleep(30_000);
       expect([listed(b), listed(x)]).to.deep.equal([['inner'], ['outer']]);
       expect(b.control.state).to.equal('guest');
@@ -56,15 +56,15 @@ describe('a replica that a member has held since before its admission', () => {
     'is not found if its host is not admitted',
     recovering(async (world) => {
       await world.begin('a');
-      await world.start('b');
-      await (await world.start('x', ['b'])).register({ id: idOf('printer') });
-      world.get('b').setSeeds(['memory://a:1']);
-      await world.get('b').bootstrap.retry();
-      const b = await joinCluster(world.get('b'));
+      await world.group.start('b');
+      await (await world.group.start('x', ['b'])).register({ id: idOf('printer') });
+      world.group.get('b').setSeeds(['memory://a:1']);
+      await world.group.get('b').bootstrap.retry();
+      const b = await joinCluster(world.group.get('b'));
       // The other member has been handed the replica, and cannot deny it while its host counts as silent.
       await world.runtime.sleep(40_000);
       expect(b.control.state).to.equal('normal');
-      expect(await world.get('a').find(idOf('printer'))).to.equal(undefined);
+      expect(await world.group.get('a').find(idOf('printer'))).to.equal(undefined);
     }),
   );
 });
@@ -74,8 +74,8 @@ describe('a control plane with readers', () => {
     'lets a plain node find and observe, but not register',
     recovering(async (world) => {
       await world.begin('ab', { ...MANUAL, readers: true });
-      await world.get('b').register({ id: idOf('printer') });
-      const reader = await world.start('r', ['b']);
+      await world.group.get('b').register({ id: idOf('printer') });
+      const reader = await world.group.start('r', ['b']);
       expect((await reader.find(idOf('printer')))?.id).to.equal(idOf('printer'));
       const observer = await observeCluster(reader);
       expect(observer?.list().map(({ id }) => id)).to.deep.equal([idOf('printer')]);
@@ -83,13 +83,13 @@ describe('a control plane with readers', () => {
       await world.runtime.sleep(5_000);
       expect(reader.snapshot().warnings.map(({ code }) => code)).to.include('ERR_GUEST');
       expect(
-        await world
+        await world.group
           .get('a')
           .find(idOf('forged'))
           .catch(() => undefined),
       ).to.equal(undefined);
       expect(
-        world
+        world.group
           .get('b')
           .snapshot()
           .nodes.map(({ id }) => id),
@@ -102,7 +102,7 @@ describe('a control plane with readers', () => {
     'tells a plain node why its claim is not decided',
     recovering(async (world) => {
       await world.begin('ab', { ...MANUAL, readers: true });
-      const reader = await world.start('r', ['b']);
+      const reader = await world.group.start('r', ['b']);
       await expectCode(reader.claim({ name: 'job' }), 'ERR_CLAIM_UNDECIDED');
       expect(reader.snapshot().warnings.map(({ code }) => code)).to.include('ERR_GUEST');
     }),
@@ -112,7 +112,7 @@ describe('a control plane with readers', () => {
     'makes a reader that joins wait for its approval',
     recovering(async (world) => {
       const control = await world.begin('ab', { ...MANUAL, readers: true });
-      const node = await world.start('c', ['a', 'b']);
+      const node = await world.group.start('c', ['a', 'b']);
       await world.runtime.sleep(5_000);
       const cluster = await joinCluster(node);
       expect(cluster.control.state).to.equal('guest');

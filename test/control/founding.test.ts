@@ -4,7 +4,7 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../src/base/errors.js';
 import { controller, sqlite } from '../../src/control/index.js';
-import { SimulatedClusters } from '../support/clusters.js';
+import { Clusters } from '../support/clusters.js';
 import { controlled } from '../support/controlled-clusters.js';
 import { expectCode } from '../support/expect-code.js';
 import { type Founder, foundersOf, systemsOf } from '../support/founders.js';
@@ -95,15 +95,15 @@ describe("controllers with one store that are each other's seeds and start toget
 
 describe('a controller whose store', () => {
   it('cannot be used does not join', async () => {
-    const world = new SimulatedClusters(1);
+    const world = new Clusters();
     const control = () => controller(sqlite('/no/such/folder/control.db', { runtime: world.runtime }));
-    await world.run(async () => {
+    await world.group.run(async () => {
       await expectCode(world.join('a', [], { control: control() }), 'ERR_CONTROL_FILE_UNREADABLE');
     });
   });
 
   it('cannot be reached joins, reports the fault once, and founds the control plane later', async () => {
-    const world = new SimulatedClusters(1);
+    const world = new Clusters();
     const store = sqlite(':memory:', { runtime: world.runtime });
     await store.read('');
     let isDown = true;
@@ -121,7 +121,7 @@ describe('a controller whose store', () => {
       status: () => store.status(),
       close: () => store.close(),
     };
-    await world.run(async () => {
+    await world.group.run(async () => {
       const cluster = await world.join('a', [], { control: controller(backend, { onFault }) });
       await world.runtime.sleep(5_000);
       expect(cluster.control.state).to.equal('degraded');

@@ -19,7 +19,7 @@ const termsOf = (cluster: Cluster) => cluster.orders().map(({ term }) => term);
 
 async function withoutSeedController(world: Recovering) {
   await world.begin('abcd', MANUAL, chained);
-  world.get('b').setSeeds(['memory://c:1']);
+  world.group.get('b').setSeeds(['memory://c:1']);
 }
 
 describe('a controller that returns with a new key', () => {
@@ -104,7 +104,7 @@ describe('a controller whose membership has ended', () => {
     recovering(async (world) => {
       await world.begin('acd');
       await world.lead('b', ['a']);
-      await world.get('a').close();
+      await world.group.get('a').close();
       await world.until(['c'], ({ control }) => control.members === 3);
       await world.stop('b');
       await world.lead('a', ['c']);
@@ -180,7 +180,7 @@ describe('an approval', () => {
     'outlasts the membership and a compaction, until the node is denied',
     recovering(async (world) => {
       const control = await world.begin('ab', MANUAL);
-      await world.get('b').close();
+      await world.group.get('b').close();
       await world.runtime.sleep(20_000);
       expect(world.member('a').control.members).to.equal(1);
       await control.log?.compact(0);
@@ -203,7 +203,7 @@ describe('an approval', () => {
       await world.stop('a');
       await world.lead('a', ['b'], MANUAL);
       await world.expectOne('ab');
-      await world.get('b').close();
+      await world.group.get('b').close();
       await world.until(['a'], ({ control }) => control.members === 1);
       await world.join('b', ['a']);
       await world.expectOne('ab');
@@ -234,7 +234,7 @@ describe('an approval', () => {
       await world.lead('a', [], { admit: () => isAllowed });
       await world.join('b', ['a']);
       await world.expectOne('ab');
-      await world.get('b').close();
+      await world.group.get('b').close();
       await world.until(['a'], ({ control }) => control.members === 1);
       isAllowed = false;
       await expectCode(world.join('b', ['a']), 'ERR_NOT_ADMITTED');
@@ -268,7 +268,7 @@ describe('a controller that is cut off from all members', () => {
     recovering(async (world) => {
       await world.begin('abcdefghi');
       const before = world.member('b').orders();
-      const heal = world.network.partition(['a'], [...'bcdefghi']);
+      const heal = world.group.cutOff('a', { from: [...'bcdefghi'] });
       await world.runtime.sleep(sized(90_000, 300_000));
       expect(world.member('b').control.state).to.equal('degraded');
       heal();
@@ -394,7 +394,7 @@ describe('a restored backup', () => {
       const backup = world.store.backup();
       await first.approve(world.idOf('lost'));
       await world.until([...'bc'], ({ control }) => control.members === 4);
-      const heal = world.network.partition(['a'], ['b', 'c']);
+      const heal = world.group.cutOff('a', { from: ['b', 'c'] });
       await world.stop('a');
       world.store.restore(backup);
       const second = await world.lead('a');
@@ -557,7 +557,7 @@ describe('a lost store', () => {
     'reaches a member that was cut off meanwhile',
     recovering(async (world) => {
       await world.begin('abc');
-      const heal = world.network.partition(['c'], ['a', 'b']);
+      const heal = world.group.cutOff('c', { from: ['a', 'b'] });
       world.store.restore();
       await world.runtime.sleep(700_000);
       heal();
@@ -591,7 +591,7 @@ describe('a lost store', () => {
       const views = [...'zc'].map((name) => world.member(name).control);
       expect(views.map(({ state }) => state)).to.deep.equal(['guest', 'degraded']);
       for (const { cause } of views) expect(cause).to.include('must be a seed of a member');
-      world.get('c').setSeeds(['memory://z:1']);
+      world.group.get('c').setSeeds(['memory://z:1']);
       await world.expectOne('zbcd');
     }),
   );
@@ -661,7 +661,7 @@ describe('a controller that was cut off while another one took over with an empt
       `joins the new cluster, refuses decisions, and does not take over after a restart (seed ${seed})`,
       recovering(async (world) => {
         const old = await world.begin('acd', {}, () => ['a', 'b']);
-        const heal = world.network.partition(['a'], [...'bcd']);
+        const heal = world.group.cutOff('a', { from: [...'bcd'] });
         await world.runtime.sleep(30_000);
         await world.lead('b', ['c'], {}, { on: new ControlStore(world.runtime) });
         await world.expectOne('bcd');
@@ -707,7 +707,7 @@ describe('a controller with a copy of the store', () => {
         const a = await world.begin('acd');
         const copy = new ControlStore(world.runtime);
         copy.restore(world.store.backup());
-        const heal = world.network.partition(['a'], [...'bcd']);
+        const heal = world.group.cutOff('a', { from: [...'bcd'] });
         await world.runtime.sleep(30_000);
         const b = await world.lead('b', ['c'], {}, { on: copy });
         await world.expectOne('bcd');
@@ -748,7 +748,7 @@ describe('two clusters', () => {
     recovering(async (world) => {
       await world.lead('x', [], {}, { on: new ControlStore(world.runtime) });
       await world.begin('abc');
-      world.get('c').setSeeds(['memory://x:1']);
+      world.group.get('c').setSeeds(['memory://x:1']);
       await world.stop('a');
       await world.runtime.sleep(60_000);
       await world.expectOne('x');

@@ -19,11 +19,11 @@ describe('a member that was off while another epoch began, and has kept its list
         const store = new StoreInMemory();
         await world.join('b', ['a']);
         await world.join('c', ['a'], { store });
-        await world.get('b').register({ id: idOf('printer') });
-        await world.get('b').register({ id: idOf('lamp') });
+        await world.group.get('b').register({ id: idOf('printer') });
+        await world.group.get('b').register({ id: idOf('lamp') });
         await world.until(['a', 'c'], (cluster) => listed(cluster).length === 2);
-        await world.get('c').close({ withdraw: false });
-        await world.get('b').unregister(idOf('printer'));
+        await world.group.get('c').close({ withdraw: false });
+        await world.group.get('b').unregister(idOf('printer'));
         await control.log?.newEpoch();
         await world.runtime.sleep(minutes * 60_000);
 
@@ -47,7 +47,7 @@ describe('a controller whose file is lost, when it starts before all others', ()
     const files = [0, 1].map(() => sqlite(':memory:', { runtime: world.runtime }));
     // Opening a store takes real time.
     await Promise.all([world.store, ...files].map((store) => store.read('')));
-    await world.run(async () => {
+    await world.group.run(async () => {
       const names = ['a', 'b', 'c'];
       const stores = names.map(() => new StoreInMemory());
       const clusters: (string | undefined)[] = [];
@@ -59,7 +59,7 @@ describe('a controller whose file is lost, when it starts before all others', ()
           });
         await world.until(names, ({ control }) => control.members === 3 && control.state === 'normal');
         clusters.push(...world.clusters().map(({ control }) => control.cluster));
-        for (const name of names) await world.get(name).close({ withdraw: false });
+        for (const name of names) await world.group.get(name).close({ withdraw: false });
       }
       const [former, , , next] = clusters;
       expect(clusters).to.deep.equal([former, former, former, next, next, next]);

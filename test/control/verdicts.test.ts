@@ -34,13 +34,13 @@ describe("an operator's decisions about members", () => {
       const first = world.controller();
       await world.begin({ control: first });
       for (const name of ['b', 'c']) await world.join(name, ['a']);
-      const { id } = await world.get('b').register({ data: 1 });
+      const { id } = await world.group.get('b').register({ data: 1 });
       await world.until(['a', 'c'], (cluster) => cluster.get(id) !== undefined);
-      await first.remove(world.get('b').id);
+      await first.remove(world.group.get('b').id);
       await world.runtime.sleep(20_000);
-      for (const node of [world.get('a'), world.get('c')]) {
+      for (const node of [world.group.get('a'), world.group.get('c')]) {
         // It answers, so its address no longer counts as dead.
-        await node.ping(world.get('b').contact).catch(() => {});
+        await node.ping(world.group.get('b').contact).catch(() => {});
         expect(await node.find(id, { fresh: true })).to.equal(undefined);
       }
     }),
@@ -54,11 +54,11 @@ describe("an operator's decisions about members", () => {
       const [second, third] = [world.controller(), world.controller()];
       await world.join('b', ['a'], { control: second });
       await world.join('c', ['a'], { control: third });
-      const [a, b] = [world.get('a').id, world.get('b').id];
+      const [a, b] = [world.group.get('a').id, world.group.get('b').id];
       for (const control of [first, second]) await expectCode(control.deny(a), 'ERR_BAD_OPTION');
       await third.deny(b);
-      await world.get('a').close();
-      await world.until(['c'], ({ control }) => control.leader === world.get('c').id);
+      await world.group.get('a').close();
+      await world.until(['c'], ({ control }) => control.leader === world.group.get('c').id);
     }),
   );
 
@@ -91,7 +91,7 @@ describe('permissions for roles', () => {
       await world.join('b', ['a'], { performs: ['dns'] });
       await expectCode(world.join('c', ['a'], { performs: ['host', 'dns'] }), 'ERR_NOT_ADMITTED');
       await expectCode(control.approve(identityOf('c').id), 'ERR_BAD_OPTION');
-      await world.get('c').close();
+      await world.group.get('c').close();
       await world.join('c', ['a'], { performs: ['host'] });
       await world.until(['a'], ({ control }) => control.members === 3);
       expect(faults).to.deep.equal(['ERR_NOT_ADMITTED']);
@@ -103,7 +103,7 @@ describe('permissions for roles', () => {
     controlled(async (world) => {
       const a = await world.begin({ control: world.controller({ permissions, onFault: () => {} }) });
       await world.join('c', ['a']);
-      await world.get('c').close();
+      await world.group.get('c').close();
       await world.join('c', ['a'], { performs: ['dns'] });
       await world.until(['a'], ({ control }) => control.members === 1);
       expect(a.members().filter(({ state }) => state === 'alive')).to.have.length(1);

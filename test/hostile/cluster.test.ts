@@ -5,23 +5,23 @@ import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { type Item, itemBytes } from '../../src/cluster/wire/codec.js';
 import type { ExtensionHost } from '../../src/index.js';
-import { count, listed, names, SimulatedClusters } from '../support/clusters.js';
+import { Clusters, count, listed, names } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 
 const MEMBERS = 3;
 
-interface World extends SimulatedClusters {
+interface ClustersWithLiar extends Clusters {
   /** Sends the items to a member. Resolves to its answer. */
   say(...items: readonly (Item | Uint8Array)[]): Promise<Uint8Array | undefined>;
 }
 
 /** A cluster of three, and a node that speaks its protocol by itself. */
-const run = (scenario: (world: World) => Promise<void>) => async () => {
-  const world = new SimulatedClusters(1) as World;
-  await world.run(async () => {
+const run = (scenario: (world: ClustersWithLiar) => Promise<void>) => async () => {
+  const world = new Clusters() as ClustersWithLiar;
+  await world.group.run(async () => {
     await world.joinMany(MEMBERS);
-    await world.get('node-1').register({ id: idOf('printer') });
-    const liar = await world.start('liar', ['node-0']);
+    await world.group.get('node-1').register({ id: idOf('printer') });
+    const liar = await world.group.start('liar', ['node-0']);
     const host: ExtensionHost = liar.extend({
       tag: 32,
       outgoing: () => undefined,
@@ -29,7 +29,7 @@ const run = (scenario: (world: World) => Promise<void>) => async () => {
     });
     world.say = (...items) => {
       const bytes = items.map((item) => (item instanceof Uint8Array ? item : itemBytes(item)));
-      return host.ask(world.get('node-0').contact, new Uint8Array(Buffer.concat(bytes)));
+      return host.ask(world.group.get('node-0').contact, new Uint8Array(Buffer.concat(bytes)));
     };
     await scenario(world);
     await world.runtime.sleep(5_000);
@@ -37,7 +37,7 @@ const run = (scenario: (world: World) => Promise<void>) => async () => {
       expect(count(cluster, 'alive')).to.equal(MEMBERS);
       expect(listed(cluster)).to.deep.equal(['printer']);
     }
-    for (const name of names(MEMBERS)) expect(world.get(name).snapshot().warnings).to.deep.equal([]);
+    for (const name of names(MEMBERS)) expect(world.group.get(name).snapshot().warnings).to.deep.equal([]);
   });
 };
 
@@ -59,7 +59,7 @@ describe('the list of a cluster', () => {
     run(async (world) => {
       const incarnation = world.runtime.wallClock() + 1_000;
       for (const name of names(MEMBERS)) {
-        const contact = EncodedContact.from(world.get(name).contact);
+        const contact = EncodedContact.from(world.group.get(name).contact);
         const endedAt = Math.floor(world.runtime.wallClock() / 1_000);
         await world.say({
           type: 'update',
@@ -82,9 +82,9 @@ describe('the list of a cluster', () => {
     run(async (world) => {
       for (const number of [limits.rememberedNumber, Number.MAX_SAFE_INTEGER])
         await world.say({ type: 'has', position: { origin: idOf('node-0'), number } });
-      await world.get('node-0').register({ id: idOf('new') });
+      await world.group.get('node-0').register({ id: idOf('new') });
       await world.until(names(MEMBERS), (cluster) => listed(cluster).includes('new'));
-      await world.get('node-0').unregister(idOf('new'));
+      await world.group.get('node-0').unregister(idOf('new'));
     }),
   );
 

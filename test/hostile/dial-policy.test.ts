@@ -19,7 +19,7 @@ import { idOf } from '../support/ids.js';
 import { needs } from '../support/needs.js';
 import { RawListener } from '../support/raw-peer.js';
 import { addressOf, helloOf, nodesReply, RawEnd } from '../support/sessions.js';
-import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 import { SpyingTransport } from '../support/spying-transport.js';
 import { Victim } from '../support/victim.js';
@@ -84,55 +84,53 @@ const namedBy = ([, , hosts, ports = [PORT]]: (typeof refused)[number]): Transpo
 const named = refused.flatMap(namedBy);
 
 /** Nodes and liars of one group on a simulated network, where hosts have real addresses. */
-class World extends SimulatedNodes {
-  readonly #ends: RawEnd[] = [];
 
-  constructor(seed = 1) {
-    super(seed, { group: 'test' });
-  }
+/** A node that notes what it dials. */
+async function startSpied(nodes: SimulatedGroup, host: string, options: StartOptions = {}) {
+  const transport = memory({ network: nodes.network, host, port: PORT });
+  const spy = new SpyingTransport(transport, { localhost: '127.0.0.1' });
+  return { spy, node: await nodes.start(host, [], { transport: spy, ...options }) };
+}
 
-  /** A node that notes what it dials. */
-  async spied(host: string, options: NodeOptions = {}) {
-    const transport = memory({ network: this.network, host, port: PORT });
-    const spy = new SpyingTransport(transport, { localhost: '127.0.0.1' });
-    return { spy, node: await this.start(host, [], { transport: spy, ...options }) };
-  }
+/** A peer at the host that dials the public node by itself, claims to be the contact, and answers each question with `reply`. */
+async function startLiar(
+  nodes: SimulatedGroup,
+  host: string,
+  contact: EncodedContact,
+  reply: () => Partial<Nodes>,
+): Promise<void> {
+  const end = new RawEnd(memory({ network: nodes.network, host, port: PORT }));
+  let dialled: Link | undefined;
+  end.answer = (message, link) => {
+    if (message.type === 'hello' && link !== dialled) end.send(helloOf(contact), link);
+    if (message.type === 'ping') end.send({ type: 'pong', requestId: message.requestId, contact }, link);
+    if (message.type === 'findNode') end.send(nodesReply(message.requestId, reply()), link);
+  };
+  await end.listen();
+  nodes.alsoClose(end);
+  dialled = await end.dial(PUBLIC, PORT);
+  end.send(helloOf(contact), dialled);
+}
 
-  /** A peer at the host that dials the public node by itself, claims to be the contact, and answers each question with `reply`. */
-  async lie(host: string, contact: EncodedContact, reply: () => Partial<Nodes>): Promise<void> {
-    const end = new RawEnd(memory({ network: this.network, host, port: PORT }));
-    let dialled: Link | undefined;
-    end.answer = (message, link) => {
-      if (message.type === 'hello' && link !== dialled) end.send(helloOf(contact), link);
-      if (message.type === 'ping') end.send({ type: 'pong', requestId: message.requestId, contact }, link);
-      if (message.type === 'findNode') end.send(nodesReply(message.requestId, reply()), link);
-    };
-    await end.listen();
-    this.#ends.push(end);
-    dialled = await end.dial(PUBLIC, PORT);
-    end.send(helloOf(contact), dialled);
-  }
-
-  /** A liar at an address of its own. */
-  async lieAt(host: string, reply: () => Partial<Nodes>): Promise<void> {
-    await this.lie(host, EncodedContact.from({ id: idOf(host), transport: addressOf(host, PORT) }), reply);
-    await this.runtime.sleep(1_000);
-  }
-
-  override async close(): Promise<void> {
-    await super.close();
-    await Promise.all(this.#ends.map((end) => end.close()));
-  }
+/** A liar at an address of its own. */
+async function startLiarAt(nodes: SimulatedGroup, host: string, reply: () => Partial<Nodes>): Promise<void> {
+  await startLiar(
+    nodes,
+    host,
+    EncodedContact.from({ id: idOf(host), transport: addressOf(host, PORT) }),
+    reply,
+  );
+  await nodes.runtime.sleep(1_000);
 }
 
 /** Runs a scenario around a node at a public address. */
 async function inPublic(
-  scenario: (world: World, node: Disgover, spy: SpyingTransport) => Promise<void>,
+  scenario: (nodes: SimulatedGroup, node: Disgover, spy: SpyingTransport) => Promise<void>,
 ): Promise<void> {
-  const world = new World();
-  await world.run(async () => {
-    const { node, spy } = await world.spied(PUBLIC);
-    await scenario(world, node, spy);
+  const nodes = new SimulatedGroup(1, { group: 'test' });
+  await nodes.run(async () => {
+    const { node, spy } = await startSpied(nodes, PUBLIC);
+    await scenario(nodes, node, spy);
   });
 }
 
@@ -152,10 +150,10 @@ describe('a node at a public address', () => {
   }
 
   it('dials none of the forbidden addresses that a reply names', () =>
-    inPublic(async (world, node, spy) => {
+    inPublic(async (nodes, node, spy) => {
       const all = named.map((transport, i) => EncodedContact.from({ id: idOf(`named-${i}`), transport }));
       let contacts: EncodedContact[] = [];
-      await world.lieAt('30.0.0.1', () => ({ contacts }));
+      await startLiarAt(nodes, '30.0.0.1', () => ({ contacts }));
       spy.passed.length = 0; // the liar itself
       for (let i = 0; i < all.length; i += 10) {
         contacts = all.slice(i, i + 10);
@@ -168,42 +166,43 @@ describe('a node at a public address', () => {
     }));
 
   it('does not dial a forbidden address that a peer claims as its own', () =>
-    inPublic(async (world, node, spy) => {
+    inPublic(async (nodes, node, spy) => {
       for (const [i, transport] of named.entries())
-        await world.lie(
+        await startLiar(
+          nodes,
           `30.0.${i}.1`,
           EncodedContact.from({ id: idOf(`claims-${i}`), transport }),
           () => ({}),
         );
-      await world.runtime.sleep(60_000);
+      await nodes.runtime.sleep(60_000);
       expect(spy.refused).not.to.be.empty;
       expect(spy.passed).to.deep.equal([]);
       expect(node.routing.size).to.equal(0);
     }));
 
   it('does not dial itself when others name it', () =>
-    inPublic(async (world, node, spy) => {
+    inPublic(async (nodes, node, spy) => {
       const other = EncodedContact.from({ id: idOf('other'), transport: addressOf(PUBLIC, PORT) });
-      await world.lieAt('30.0.0.1', () => ({ contacts: [other] }));
+      await startLiarAt(nodes, '30.0.0.1', () => ({ contacts: [other] }));
       expect(await node.find(x)).to.equal(undefined);
       expect(spy.passed).not.to.include(`${PUBLIC} ${PORT}`);
     }));
 
   it('does not quarantine a node that it may not dial, and asks it over an accepted link', () =>
-    inPublic(async (world, node) => {
+    inPublic(async (nodes, node) => {
       const near = EncodedContact.from({ id: idOf('near'), transport: addressOf('127.0.0.1', PORT) });
-      await world.lieAt('30.0.0.1', () => ({ contacts: [near] }));
+      await startLiarAt(nodes, '30.0.0.1', () => ({ contacts: [near] }));
       expect(await node.find(x)).to.equal(undefined);
       const sizes = Object.fromEntries(node.snapshot().collections.map(({ name, size }) => [name, size]));
       expect(sizes).to.include({ quarantine: 0, unreachable: 0 });
       const found = { contact: EncodedContact.from({ id: x }), ttlSeconds: 60 };
-      await world.lie('127.0.0.1', near, () => ({ exact: found }));
+      await startLiar(nodes, '127.0.0.1', near, () => ({ exact: found }));
       expect((await node.find(x, { fresh: true }))?.id).to.equal(x);
     }));
 
   it('dials a loopback address that the application gives, but not its neighbours', () =>
-    inPublic(async (world, node, spy) => {
-      const { node: near } = await world.spied('127.0.0.1');
+    inPublic(async (nodes, node, spy) => {
+      const { node: near } = await startSpied(nodes, '127.0.0.1');
       expect((await node.ping(`memory://127.0.0.1:${PORT}`))?.id).to.equal(near.id);
       expect(spy.passed).to.deep.equal([`127.0.0.1 ${PORT}`]);
       const fault = await node
@@ -215,7 +214,7 @@ describe('a node at a public address', () => {
 
 describe('a node on a loopback network', () => {
   const seeds = (host: string) => [`memory://${host}:${PORT}`];
-  const ways: Readonly<Record<string, readonly [host: string, options: NodeOptions]>> = {
+  const ways: Readonly<Record<string, readonly [host: string, options: StartOptions]>> = {
     'its own address': ['127.0.0.3', {}],
     'that of a seed': [PUBLIC, { seeds: seeds('127.0.0.1') }],
     'that of a seed with a name': [PUBLIC, { seeds: seeds('localhost') }],
@@ -223,11 +222,11 @@ describe('a node on a loopback network', () => {
   };
   for (const [way, [host, options]] of Object.entries(ways)) {
     it(`dials its neighbours when it knows the network from ${way}`, async () => {
-      const world = new World();
-      await world.run(async () => {
-        await world.spied('127.0.0.1');
-        const { node: neighbour } = await world.spied('127.0.0.2');
-        const { node } = await world.spied(host, options);
+      const nodes = new SimulatedGroup(1, { group: 'test' });
+      await nodes.run(async () => {
+        await startSpied(nodes, '127.0.0.1');
+        const { node: neighbour } = await startSpied(nodes, '127.0.0.2');
+        const { node } = await startSpied(nodes, host, options);
         expect(await node.ping(neighbour.contact)).to.deep.equal(neighbour.contact);
         const far = await node
           .ping({ id: x, transport: addressOf('10.0.0.1', PORT) })
@@ -310,18 +309,20 @@ describe('liars that all name one third-party address', () => {
 
   for (const way of ['in their replies', 'as their own address'] as const) {
     it(`${way}: the node dials it at most 12 times in any minute @slow`, async () => {
-      const world = new World(7);
-      const { network, runtime } = world;
+      const nodes = new SimulatedGroup(7, { group: 'test' });
+      const { network, runtime } = nodes;
       const dialledAt: number[] = [];
       const target = memory({ network, host: STRANGER, port: PORT });
-      await world.run(async () => {
+      await nodes.run(async () => {
         await target.listen((link) => {
           // Each node has a limit of its own, and the honest one meets the liars, too.
           if (link.remote.startsWith(`${PUBLIC}:`)) dialledAt.push(runtime.now());
           link.close();
         });
-        const { node } = await world.spied(PUBLIC);
-        const { node: honest } = await world.spied('30.0.0.1', { seeds: [`memory://${PUBLIC}:${PORT}`] });
+        const { node } = await startSpied(nodes, PUBLIC);
+        const { node: honest } = await startSpied(nodes, '30.0.0.1', {
+          seeds: [`memory://${PUBLIC}:${PORT}`],
+        });
         let fresh = 0;
         const strangers = () =>
           Array.from({ length: 5 }, () =>
@@ -333,7 +334,7 @@ describe('liars that all name one third-party address', () => {
             const host = `40.0.${second}.1`;
             const transport = way === 'in their replies' ? addressOf(host, PORT) : stranger;
             const contact = EncodedContact.from({ id: idOf(`liar-${second}`), transport });
-            await world.lie(host, contact, () => ({ contacts: strangers() }));
+            await startLiar(nodes, host, contact, () => ({ contacts: strangers() }));
           }
           const steps = node.find(idOf(`nothing-${second}`), { fresh: true, timeoutMs: 900 });
           await steps.catch(() => undefined);

@@ -9,7 +9,7 @@ import { expectCode } from '../support/expect-code.js';
 import { idBytesOf, idOf } from '../support/ids.js';
 import { renamed } from '../support/renamed.js';
 import { helloOf, nodesReply, RawEnd } from '../support/sessions.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 import { sizeOf } from '../support/size-of.js';
 
@@ -23,7 +23,7 @@ const ANYWHERE = { id: idBytesOf(idOf('anywhere')) };
 
 /** Nodes that speak red, several times as many as hold a contact, and a bridge, which speaks blue as well. */
 class Scene {
-  readonly nodes = new SimulatedNodes(1, { k: 4 }, { latencyMs: LATENCY_MS });
+  readonly nodes = new SimulatedGroup(1, { k: 4 }, { latencyMs: LATENCY_MS });
 
   run(scenario: (bridge: Disgover, red: readonly Disgover[]) => Promise<void>): Promise<void> {
     return this.nodes.run(async () => {

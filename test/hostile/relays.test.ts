@@ -9,14 +9,14 @@ import { encodedOf } from '../support/contacts.js';
 import { expectCode } from '../support/expect-code.js';
 import { idBytesOf, idOf } from '../support/ids.js';
 import { addressOf, helloOf, RawEnd } from '../support/sessions.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 
 const thing = idOf('thing');
 
 /** Three honest nodes, and one that says what it likes: to them it is a node that nobody can dial. */
-async function withLiar(scenario: (nodes: SimulatedNodes, liar: Liar) => Promise<void>): Promise<void> {
-  const nodes = new SimulatedNodes(1);
+async function withLiar(scenario: (nodes: SimulatedGroup, liar: Liar) => Promise<void>): Promise<void> {
+  const nodes = new SimulatedGroup(1);
   await nodes.run(async () => {
     await nodes.startMany(3);
     // A handoff to a newcomer would ping the liar, too.
@@ -34,10 +34,10 @@ type RawLink = Awaited<ReturnType<RawEnd['dial']>>;
 
 class Liar {
   readonly end: RawEnd;
-  readonly #nodes: SimulatedNodes;
+  readonly #nodes: SimulatedGroup;
   readonly #requestIds = new Map<RawLink, number>();
 
-  constructor(nodes: SimulatedNodes) {
+  constructor(nodes: SimulatedGroup) {
     this.#nodes = nodes;
     this.end = new RawEnd(memory({ network: nodes.network, host: 'liar', listen: false }));
   }
@@ -76,7 +76,7 @@ class Liar {
 /** The entity, reached through a node that is said to be at the host `at`. */
 const through = (via: string, at = via, name = 'thing'): EncodedContact =>
   encodedOf(name, { transport: [{ ...addressOf(at), via: idOf(via) }] });
-const relayedAt = (nodes: SimulatedNodes, name: string) =>
+const relayedAt = (nodes: SimulatedGroup, name: string) =>
   nodes
     .get(name)
     .snapshot()

@@ -19,7 +19,7 @@ import { Engine } from '../../src/node/engine.js';
 import { memory } from '../../transports/memory/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
-import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 
 const MINUTE = 60_000;
@@ -30,38 +30,44 @@ const LIARS = 3;
 
 type Mutable = Record<string, unknown> & { id: string };
 
-class World extends SimulatedNodes {
+class HonestAndLiars {
+  readonly group: SimulatedGroup;
   readonly honest: Disgover[] = [];
   readonly liars: Engine[] = [];
 
+  constructor(group: SimulatedGroup) {
+    this.group = group;
+  }
+
   identity(): Identity {
-    return new Identity(this.runtime.randomBytes(32));
+    return new Identity(this.group.runtime.randomBytes(32));
   }
 
   async startHonest(name: string, arbiter: Arbiter = signed()): Promise<Disgover> {
     const seeds = this.honest.length === 0 ? [] : ['honest-0'];
     // An identity instead of the id that these nodes have elsewhere.
     const options = { ...arbiter, identity: this.identity(), requireIdentity: true };
-    const node = await this.start(name, seeds, { id: options.identity.id, ...options });
+    const node = await this.group.start(name, seeds, { id: options.identity.id, ...options });
     this.honest.push(node);
     return node;
   }
 
   /** A member that does not check what it is told, and says what it is made to. */
   async startLiar(name: string, claimed?: TransportInfo): Promise<Engine> {
-    const own = memory({ network: this.network, host: name, port: 1 });
+    const own = memory({ network: this.group.network, host: name, port: 1 });
     const transport: Transport = {
       name: own.name,
       listen: async (onLink) => claimed ?? (await own.listen(onLink)),
       dial: (info, options) => own.dial(info, options),
       close: () => own.close(),
     };
-    const { runtime } = this;
+    const { runtime } = this.group;
     const identity = this.identity();
     const liar = new Engine(resolveOptions({ transport, runtime, identity, seeds: [addressOf('honest-0')] }));
     await liar.listen();
     await liar.bootstrap.start();
     this.liars.push(liar);
+    this.group.alsoClose(liar);
     return liar;
   }
 
@@ -71,7 +77,7 @@ class World extends SimulatedNodes {
   }
 
   pick<Item>(items: readonly Item[]): Item {
-    return items[this.runtime.integer(items.length)] as Item;
+    return items[this.group.runtime.integer(items.length)] as Item;
   }
 
   /** What the holder answers to a liar that announces or withdraws: a code, or its own contact of the id. */
@@ -93,20 +99,6 @@ class World extends SimulatedNodes {
       throw fault;
     }
   }
-
-  /** For scenarios that last longer than an hour. */
-  async runFor(maxMs: number, scenario: () => Promise<void>): Promise<void> {
-    try {
-      await this.runtime.run(scenario, { maxMs });
-    } finally {
-      await this.runtime.run(this.close());
-    }
-  }
-
-  override async close(): Promise<void> {
-    await Promise.all(this.liars.map((liar) => liar.close()));
-    await super.close();
-  }
 }
 
 /** Everything that a liar has seen of an entity. */
@@ -126,12 +118,12 @@ function signedBy(identity: Identity, { id, transport }: Contact, isWithdrawal: 
 /** Each makes of contacts that were seen one that nobody has signed so, or that is no longer so. */
 const lies: Record<
   string,
-  (world: World, seen: Seen, other: Seen, liar: Identity) => EncodedContact | Contact
+  (world: HonestAndLiars, seen: Seen, other: Seen, liar: Identity) => EncodedContact | Contact
 > = {
   'a bit flipped anywhere': (world, { old }) => {
     const bytes = EncodedContact.from({ ...old.at(-1) }).bytes.slice();
-    const at = world.runtime.integer(bytes.length - 1) + 1;
-    bytes[at] = (bytes[at] as number) ^ (1 << world.runtime.integer(8));
+    const at = world.group.runtime.integer(bytes.length - 1) + 1;
+    bytes[at] = (bytes[at] as number) ^ (1 << world.group.runtime.integer(8));
     return EncodedContact.ofBytes(bytes);
   },
   'a field changed': (world, { old }) => {
@@ -141,7 +133,7 @@ const lies: Record<
     if (typeof value === 'number') changed[field] = value + 1;
     else if (typeof value === 'string') {
       const bytes = Buffer.from(value, 'base64');
-      const at = world.runtime.integer(bytes.length);
+      const at = world.group.runtime.integer(bytes.length);
       bytes[at] = (bytes[at] as number) ^ 0x10;
       changed[field] = bytes.toString('base64');
     } else changed[field] = { type: 'memory', host: 'liar-0', port: 1 };
@@ -177,8 +169,8 @@ const lies: Record<
 
 describe('liars in a signed group', () => {
   it(`change nothing with ${ATTACKS} forged, altered and replayed contacts, at any holder`, async () => {
-    const world = new World(11, {}, { latencyMs: 2 });
-    await world.run(async () => {
+    const world = new HonestAndLiars(new SimulatedGroup(11, {}, { latencyMs: 2 }));
+    await world.group.run(async () => {
       await world.startAll();
       const liar = world.identity();
       const seen: Seen[] = [];
@@ -222,7 +214,7 @@ describe('liars in a signed group', () => {
         const { id, live } = world.pick(seen);
         expect(await world.pick(world.honest).find(id, { fresh: true })).to.deep.equal(live);
         // Slowly enough for all of it to be checked.
-        await world.runtime.sleep(100);
+        await world.group.runtime.sleep(100);
       }
       for (const { id, live } of seen) {
         for (const node of world.honest) expect(await node.find(id)).to.deep.equal(live);
@@ -237,8 +229,8 @@ describe('liars in a signed group', () => {
   });
 
   it('cannot make a find return a forged or stale contact', async () => {
-    const world = new World(17, {}, { latencyMs: 2 });
-    await world.run(async () => {
+    const world = new HonestAndLiars(new SimulatedGroup(17, {}, { latencyMs: 2 }));
+    await world.group.run(async () => {
       await world.startAll(8, 8);
       const [host, finder] = world.honest as [Disgover, Disgover];
       const genuine = await host.register({ id: idOf('bank'), data: 'genuine' });
@@ -272,45 +264,51 @@ describe('liars in a signed group', () => {
 
   it('cannot revive an expired contact, or renew one that its host no longer announces', async () => {
     const HOLDERS = sized(3, 7);
-    const world = new World(13, {}, { latencyMs: 2 });
-    await world.runFor(4 * limits.registrationMs, async () => {
-      await world.startAll(HOLDERS + 1, 2);
-      const contact = await (world.honest[HOLDERS] as Disgover).register({ id: idOf('zombie'), data: 1 });
-      world.network.crash(`honest-${HOLDERS}`);
-      const holders = world.honest.slice(0, HOLDERS);
-      const encoded = EncodedContact.from({ ...contact });
-      for (let minutes = 0; minutes < 80; minutes += 10) {
-        await world.runtime.sleep(10 * MINUTE);
-        for (const holder of holders) {
-          const answer = await world.tell(holder, 'announced', encoded);
-          const isHeld = (minutes + 10) * MINUTE < limits.registrationMs;
-          if (isHeld) expect(answer).to.deep.equal(contact);
-          else if (minutes > 60) expect(answer).to.equal('ERR_STALE_SEQ');
+    const world = new HonestAndLiars(new SimulatedGroup(13, {}, { latencyMs: 2 }));
+    await world.group.run(
+      async () => {
+        await world.startAll(HOLDERS + 1, 2);
+        const contact = await (world.honest[HOLDERS] as Disgover).register({ id: idOf('zombie'), data: 1 });
+        world.group.kill(`honest-${HOLDERS}`);
+        const holders = world.honest.slice(0, HOLDERS);
+        const encoded = EncodedContact.from({ ...contact });
+        for (let minutes = 0; minutes < 80; minutes += 10) {
+          await world.group.runtime.sleep(10 * MINUTE);
+          for (const holder of holders) {
+            const answer = await world.tell(holder, 'announced', encoded);
+            const isHeld = (minutes + 10) * MINUTE < limits.registrationMs;
+            if (isHeld) expect(answer).to.deep.equal(contact);
+            else if (minutes > 60) expect(answer).to.equal('ERR_STALE_SEQ');
+          }
         }
-      }
-      for (const holder of holders) expect(await holder.find(contact.id)).to.equal(undefined);
-    });
+        for (const holder of holders) expect(await holder.find(contact.id)).to.equal(undefined);
+      },
+      { maxMs: 4 * limits.registrationMs },
+    );
   });
 
   it('cannot become the host by claiming its old address', async () => {
-    const world = new World(17, {}, { latencyMs: 2 });
-    await world.runFor(4 * limits.registrationMs, async () => {
-      await world.startAll(4, 0);
-      const host = world.honest[3] as Disgover;
-      const contact = await host.register({ id: idOf('zombie') });
-      world.network.crash('honest-3');
-      const liar = await world.startLiar('liar-0', contact.transport as TransportInfo);
-      expect(liar.self.contact.contact.transport).to.deep.equal(contact.transport);
-      await world.runtime.sleep(limits.registrationMs + MINUTE);
-      const holders = world.honest.slice(0, 3);
-      for (const holder of holders) {
-        const answer = await world.tell(holder, 'announced', EncodedContact.from({ ...contact }), liar);
-        expect(answer).to.equal(undefined);
-      }
-      // Each holder asks the liar at that address, more than once.
-      await world.runtime.sleep(MINUTE);
-      for (const holder of holders) expect(await holder.find(contact.id)).to.equal(undefined);
-    });
+    const world = new HonestAndLiars(new SimulatedGroup(17, {}, { latencyMs: 2 }));
+    await world.group.run(
+      async () => {
+        await world.startAll(4, 0);
+        const host = world.honest[3] as Disgover;
+        const contact = await host.register({ id: idOf('zombie') });
+        world.group.kill('honest-3');
+        const liar = await world.startLiar('liar-0', contact.transport as TransportInfo);
+        expect(liar.self.contact.contact.transport).to.deep.equal(contact.transport);
+        await world.group.runtime.sleep(limits.registrationMs + MINUTE);
+        const holders = world.honest.slice(0, 3);
+        for (const holder of holders) {
+          const answer = await world.tell(holder, 'announced', EncodedContact.from({ ...contact }), liar);
+          expect(answer).to.equal(undefined);
+        }
+        // Each holder asks the liar at that address, more than once.
+        await world.group.runtime.sleep(MINUTE);
+        for (const holder of holders) expect(await holder.find(contact.id)).to.equal(undefined);
+      },
+      { maxMs: 4 * limits.registrationMs },
+    );
   });
 });
 
@@ -329,8 +327,8 @@ describe('a signed group', () => {
   };
   for (const [name, arbiter] of Object.entries(arbiters)) {
     it(`updates, withdraws and registers again at all nodes, with ${name}`, async () => {
-      const world = new World(21, {}, { latencyMs: 2 });
-      await world.run(async () => {
+      const world = new HonestAndLiars(new SimulatedGroup(21, {}, { latencyMs: 2 }));
+      await world.group.run(async () => {
         for (let i = 0; i < 6; i++) await world.startHonest(`honest-${i}`, arbiter());
         const conflicts: unknown[] = [];
         for (const node of world.honest) node.on('equivocation', (event) => conflicts.push(event));
@@ -354,8 +352,8 @@ describe('a signed group', () => {
   }
 
   it('generates ids of 24 bytes, and refuses an id of 20 bytes that belongs to another key', async () => {
-    const world = new World(25, {}, { latencyMs: 2 });
-    await world.run(async () => {
+    const world = new HonestAndLiars(new SimulatedGroup(25, {}, { latencyMs: 2 }));
+    await world.group.run(async () => {
       const host = await world.startHonest('honest-0');
       const { id } = await host.register({ data: 1 });
       expect(Buffer.from(id, 'base64')).to.have.length(24);
@@ -366,60 +364,73 @@ describe('a signed group', () => {
 
   for (const isClientOnly of [false, true]) {
     it(`finds the registration of a host ${isClientOnly ? 'that cannot be dialled ' : ''}for as long as the host runs`, async () => {
-      const world = new World(27, {}, { latencyMs: 2 });
-      await world.runFor(6 * limits.registrationMs, async () => {
-        for (let i = 0; i < sized(3, 6); i++) await world.startHonest(`honest-${i}`);
-        const options = { ...signed(), requireIdentity: true, listen: !isClientOnly };
-        const identity = world.identity();
-        const host = await world.start('host', ['honest-0'], { id: identity.id, identity, ...options });
-        const { id } = await host.register({ id: idOf('entity'), data: 1 });
-        for (let hours = 0; hours < sized(2, 3); hours++) {
-          await world.runtime.sleep(limits.registrationMs);
-          for (const node of world.honest) expect((await node.find(id, { fresh: true }))?.data).to.equal(1);
-        }
-        await host.unregister(id);
-        for (const node of world.honest) expect(await node.find(id, { fresh: true })).to.equal(undefined);
-        await host.register({ id, data: 2 });
-        world.network.crash('host');
-        await world.runtime.sleep(limits.registrationMs + MINUTE);
-        for (const node of world.honest) expect(await node.find(id, { fresh: true })).to.equal(undefined);
-      });
+      const world = new HonestAndLiars(new SimulatedGroup(27, {}, { latencyMs: 2 }));
+      await world.group.run(
+        async () => {
+          for (let i = 0; i < sized(3, 6); i++) await world.startHonest(`honest-${i}`);
+          const options = { ...signed(), requireIdentity: true, listen: !isClientOnly };
+          const identity = world.identity();
+          const host = await world.group.start('host', ['honest-0'], {
+            id: identity.id,
+            identity,
+            ...options,
+          });
+          const { id } = await host.register({ id: idOf('entity'), data: 1 });
+          for (let hours = 0; hours < sized(2, 3); hours++) {
+            await world.group.runtime.sleep(limits.registrationMs);
+            for (const node of world.honest) expect((await node.find(id, { fresh: true }))?.data).to.equal(1);
+          }
+          await host.unregister(id);
+          for (const node of world.honest) expect(await node.find(id, { fresh: true })).to.equal(undefined);
+          await host.register({ id, data: 2 });
+          world.group.kill('host');
+          await world.group.runtime.sleep(limits.registrationMs + MINUTE);
+          for (const node of world.honest) expect(await node.find(id, { fresh: true })).to.equal(undefined);
+        },
+        { maxMs: 6 * limits.registrationMs },
+      );
     });
   }
 
   it('does not start without a key to sign with', async () => {
-    const world = new World(26);
-    await world.run(async () => {
-      await expectCode(world.start('keyless', [], { id: idOf('keyless'), ...signed() }), 'ERR_KEY_REQUIRED');
+    const world = new HonestAndLiars(new SimulatedGroup(26));
+    await world.group.run(async () => {
+      await expectCode(
+        world.group.start('keyless', [], { id: idOf('keyless'), ...signed() }),
+        'ERR_KEY_REQUIRED',
+      );
     });
   });
 
   it('reserves a name for its first owner until the contact expires', async () => {
-    const world = new World(22, { k: 4 }, { latencyMs: 2 });
-    await world.runFor(4 * limits.registrationMs, async () => {
-      for (let i = 0; i < sized(8, 16); i++) await world.startHonest(`honest-${i}`);
-      // Wait until all know the closest nodes. Contacts announced earlier may stay at former holders.
-      await world.runtime.sleep(MINUTE);
-      const [host, ...others] = world.honest as [Disgover, ...Disgover[]];
-      const id = idOf('name');
-      const first = await host.register({ id, data: 'first' });
-      const holds = (node: Disgover) =>
-        node.snapshot().collections.some(({ name, size }) => name === 'held' && size > 0);
-      const [taker, finder] = others.filter((node) => !holds(node)) as [Disgover, Disgover];
-      const conflicts: Contact[] = [];
-      taker.on('conflict', ({ candidate, incumbent }) => conflicts.push(incumbent, candidate));
-      await taker.register({ id, data: 'second' });
-      expect(conflicts.map(({ data }) => data)).to.include('first');
-      for (const node of others) if (node !== taker) expect(await node.find(id)).to.deep.equal(first);
-      world.network.crash('honest-0');
-      await world.runtime.sleep(2 * limits.registrationMs);
-      expect((await finder.find(id, { fresh: true }))?.data).to.equal('second');
-    });
+    const world = new HonestAndLiars(new SimulatedGroup(22, { k: 4 }, { latencyMs: 2 }));
+    await world.group.run(
+      async () => {
+        for (let i = 0; i < sized(8, 16); i++) await world.startHonest(`honest-${i}`);
+        // Wait until all know the closest nodes. Contacts announced earlier may stay at former holders.
+        await world.group.runtime.sleep(MINUTE);
+        const [host, ...others] = world.honest as [Disgover, ...Disgover[]];
+        const id = idOf('name');
+        const first = await host.register({ id, data: 'first' });
+        const holds = (node: Disgover) =>
+          node.snapshot().collections.some(({ name, size }) => name === 'held' && size > 0);
+        const [taker, finder] = others.filter((node) => !holds(node)) as [Disgover, Disgover];
+        const conflicts: Contact[] = [];
+        taker.on('conflict', ({ candidate, incumbent }) => conflicts.push(incumbent, candidate));
+        await taker.register({ id, data: 'second' });
+        expect(conflicts.map(({ data }) => data)).to.include('first');
+        for (const node of others) if (node !== taker) expect(await node.find(id)).to.deep.equal(first);
+        world.group.kill('honest-0');
+        await world.group.runtime.sleep(2 * limits.registrationMs);
+        expect((await finder.find(id, { fresh: true }))?.data).to.equal('second');
+      },
+      { maxMs: 4 * limits.registrationMs },
+    );
   });
 
   it('keeps a moved registration when the old host unregisters it under the same key', async () => {
-    const world = new World(23, {}, { latencyMs: 2 });
-    await world.run(async () => {
+    const world = new HonestAndLiars(new SimulatedGroup(23, {}, { latencyMs: 2 }));
+    await world.group.run(async () => {
       for (let i = 0; i < 4; i++) await world.startHonest(`other-${i}`.replace('other-0', 'honest-0'));
       const identity = world.identity();
       const [old, next] = [
@@ -429,19 +440,19 @@ describe('a signed group', () => {
       const id = idOf('actor');
       await old.register({ id, data: 'here' });
       await next.find(id);
-      await world.runtime.sleep(MINUTE);
+      await world.group.runtime.sleep(MINUTE);
       const moved = await next.register({ id, data: 'there' });
-      await world.runtime.sleep(MINUTE);
+      await world.group.runtime.sleep(MINUTE);
       await old.unregister(id);
       for (const node of world.honest) expect(await node.find(id, { fresh: true })).to.deep.equal(moved);
     });
   });
 
   it('accepts a new version from an owner whose clock was set back', async () => {
-    const world = new World(24, { k: 3 }, { latencyMs: 2 });
-    await world.run(async () => {
+    const world = new HonestAndLiars(new SimulatedGroup(24, { k: 3 }, { latencyMs: 2 }));
+    await world.group.run(async () => {
       for (let i = 0; i < 12; i++) await world.startHonest(`honest-${i}`);
-      await world.runtime.sleep(MINUTE); // with so small a k, lookups need filled buckets
+      await world.group.runtime.sleep(MINUTE); // with so small a k, lookups need filled buckets
       const identity = world.identity();
       const ahead = signed({ identity });
       const before = await world.startHonest('before', {
@@ -451,7 +462,7 @@ describe('a signed group', () => {
       });
       const id = idOf('entity');
       const { seq } = await before.register({ id, data: 'before' });
-      world.network.crash('before');
+      world.group.kill('before');
       const after = await world.startHonest('after', signed({ identity }));
       const registered = await after.register({ id, data: 'after' });
       expect(registered).to.include({ data: 'after', seq: (seq as number) + 1 });

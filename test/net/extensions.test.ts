@@ -7,7 +7,7 @@ import { memory } from '../../transports/memory/index.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 import { overheard } from '../support/overheard.js';
-import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../support/simulated-group.js';
 
 const TAG = 64;
 const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString();
@@ -50,7 +50,7 @@ class Chatter implements Extension {
 }
 
 /** Two nodes with an open session, once they have checked each other. */
-const both = async (nodes: SimulatedNodes) => {
+const both = async (nodes: SimulatedGroup) => {
   const a = await nodes.start('a');
   const b = await nodes.start('b', ['a']);
   await nodes.runtime.sleep(5_000);
@@ -58,8 +58,8 @@ const both = async (nodes: SimulatedNodes) => {
   return [a, b] as const;
 };
 
-const run = async (scenario: (nodes: SimulatedNodes) => Promise<void>) => {
-  const nodes = new SimulatedNodes(1);
+const run = async (scenario: (nodes: SimulatedGroup) => Promise<void>) => {
+  const nodes = new SimulatedGroup(1);
   await nodes.run(() => scenario(nodes));
 };
 

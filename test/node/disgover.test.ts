@@ -10,7 +10,7 @@ import { memory } from '../../transports/memory/index.js';
 import { contactOf, contactOfLength } from '../support/contacts.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
-import { addressOf, type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup, type StartOptions } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 import { sizeOf } from '../support/size-of.js';
 import { guarded } from '../support/spying-transport.js';
@@ -21,10 +21,10 @@ const id = idOf('thing');
 /** `count` nodes, and what the test does with them; fails when they leave anything behind. */
 function withNodes(
   count: number,
-  scenario: (nodes: SimulatedNodes, ...all: Disgover[]) => Promise<void>,
-  options: NodeOptions = {},
+  scenario: (nodes: SimulatedGroup, ...all: Disgover[]) => Promise<void>,
+  options: StartOptions = {},
 ) {
-  const nodes = new SimulatedNodes(1, options);
+  const nodes = new SimulatedGroup(1, options);
   return nodes.run(async () => {
     await nodes.startMany(count);
     await scenario(nodes, ...nodes.all);
@@ -120,7 +120,7 @@ describe('Disgover', () => {
       }));
 
     it('resolves to an isolated node if no seed answers, and joins when a seed starts', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const node = await nodes.start('late', ['seed']);
         expect(node.state).to.equal('isolated');
@@ -133,7 +133,7 @@ describe('Disgover', () => {
     });
 
     it('warns once when no seed answers, with the cause and where to read on', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const node = await nodes.start('late', ['seed', 'another']);
         await nodes.runtime.sleep(300 * SECOND);
@@ -152,14 +152,14 @@ describe('Disgover', () => {
     });
 
     it('is alone when its only seed is itself', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         expect((await nodes.start('self', ['self'])).state).to.equal('alone');
       });
     });
 
     it('does not join a seed of another group', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const first = await nodes.start('a', [], { group: 'one' });
         const other = await nodes.start('b', ['a'], { group: 'two' });
@@ -168,7 +168,7 @@ describe('Disgover', () => {
     });
 
     it('resolves to a dial-only node that finds entities and is in no routing table', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const server = await nodes.start('server');
         await server.register({ id, data: 'there' });
@@ -190,7 +190,7 @@ describe('Disgover', () => {
     });
 
     it('refuses a transport that another node has, and does that node no harm', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const transport = memory({ network: nodes.network, host: 'a', port: 1 });
         const first = await nodes.start('a', [], { transport });
@@ -212,7 +212,7 @@ describe('Disgover', () => {
     });
 
     it('rejects when its address is in use, and leaves nothing', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.start('a');
         await expectCode(nodes.start('a'), 'ERR_ADDRESS_IN_USE');
@@ -220,7 +220,7 @@ describe('Disgover', () => {
     });
 
     it('rejects with the reason of its signal, and leaves nothing', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.start('seed');
         for (const afterMs of [0, 5, 25]) {
@@ -337,13 +337,13 @@ describe('Disgover', () => {
       }));
 
     it('resolves at once if no holder is known, and announces to holders as they join', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const first = await nodes.start('a');
         await first.register({ id, data: 'early' });
         const second = await nodes.start('b', ['a']);
         await nodes.runtime.sleep(SECOND);
-        nodes.network.crash('a');
+        nodes.kill('a');
         expect(await second.find(id)).to.include({ data: 'early' });
       });
     });
@@ -455,12 +455,12 @@ describe('Disgover', () => {
       }));
 
     it('resolves although no holder is reachable', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.startMany(2);
         const node = nodes.get('node-0');
         await node.register({ id });
-        nodes.network.crash('node-1');
+        nodes.kill('node-1');
         expect(await node.unregister(id)).to.equal(true);
       });
     });
@@ -577,7 +577,7 @@ describe('Disgover', () => {
       }));
 
     it('rejects if no node is reachable, which differs from not found', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const node = await nodes.start('a', ['nobody']);
         await expectCode(node.find(id), 'ERR_NO_NODES');
@@ -588,7 +588,7 @@ describe('Disgover', () => {
 
     it('rejects past its time', () =>
       withNodes(3, async (nodes, node) => {
-        nodes.network.partition(['node-0'], ['node-1', 'node-2']);
+        nodes.cutOff('node-0', { from: ['node-1', 'node-2'] });
         const startMs = nodes.runtime.now();
         await expectCode(node?.find(id, { timeoutMs: 300 }) as Promise<unknown>, 'ERR_LOOKUP_TIMEOUT');
         expect(nodes.runtime.now() - startMs).to.be.within(300, 320);
@@ -596,7 +596,7 @@ describe('Disgover', () => {
 
     it('rejects with ERR_BUSY when the queue of finds is full @slow', () =>
       withNodes(3, async (nodes, node) => {
-        nodes.network.partition(['node-0'], ['node-1', 'node-2']);
+        nodes.cutOff('node-0', { from: ['node-1', 'node-2'] });
         const most = limits.searches + limits.searchesQueued;
         const all = Array.from({ length: most }, (_, i) =>
           reasonOf(node?.find(idOf(`x${i}`), { timeoutMs: 500 }) as Promise<unknown>),
@@ -704,7 +704,7 @@ describe('Disgover', () => {
 
   describe('add', () => {
     it('makes a node known once it has answered at its address', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const [a, b] = [await nodes.start('a'), await nodes.start('b')];
         a.add(b.contact);
@@ -717,7 +717,7 @@ describe('Disgover', () => {
 
     context('of an address that is denied to peers', () => {
       /** A node in public, and one in private. */
-      async function apart(nodes: SimulatedNodes, options: NodeOptions = {}) {
+      async function apart(nodes: SimulatedGroup, options: StartOptions = {}) {
         const at = (host: string) => guarded(memory({ network: nodes.network, host, port: 6742 }));
         const a = await nodes.start('a', [], {
           transport: at('8.8.8.8'),
@@ -728,7 +728,7 @@ describe('Disgover', () => {
       }
 
       it('makes the node known, and dials it from then on', async () => {
-        const nodes = new SimulatedNodes(1);
+        const nodes = new SimulatedGroup(1);
         await nodes.run(async () => {
           const { a, b } = await apart(nodes);
           await expectCode(a.ping(b.contact), 'ERR_DIAL_DENIED');
@@ -744,7 +744,7 @@ describe('Disgover', () => {
       });
 
       it('still dials it after its contact has changed', async () => {
-        const nodes = new SimulatedNodes(1);
+        const nodes = new SimulatedGroup(1);
         await nodes.run(async () => {
           const { a, b } = await apart(nodes, { arbiter: (_incumbent, candidate) => candidate });
           a.add(b.contact);
@@ -761,7 +761,7 @@ describe('Disgover', () => {
       });
 
       it('does not dial it where dial.deny forbids it', async () => {
-        const nodes = new SimulatedNodes(1);
+        const nodes = new SimulatedGroup(1);
         await nodes.run(async () => {
           const { a, b } = await apart(nodes, { dial: { deny: ['10.0.0.0/8'] } });
           a.add(b.contact);
@@ -772,7 +772,7 @@ describe('Disgover', () => {
     });
 
     it('does not add a node with another id at that address', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const [a, b] = [await nodes.start('a'), await nodes.start('b')];
         a.add({ ...b.contact, id: idOf('wrong') });
@@ -799,7 +799,7 @@ describe('Disgover', () => {
       }));
 
     it('may be that of a node', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const a = await nodes.start('a', [], { id: Buffer.from('a') });
         const { transport } = a.contact;
@@ -1029,7 +1029,7 @@ describe('Disgover', () => {
       ));
 
     it('reports a refused peer', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const first = await nodes.start('a', [], { group: 'one' });
         const codes: string[] = [];
@@ -1069,7 +1069,7 @@ describe('Disgover', () => {
       }));
 
     it('has seeds for the next start', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.startMany(3);
         const { nodes: seeds } = nodes.get('node-0').snapshot();
@@ -1091,7 +1091,7 @@ describe('Disgover', () => {
       withNodes(3, async (nodes, node) => {
         const started = node as Disgover;
         const { contact } = nodes.get('node-1');
-        nodes.network.partition(['node-0'], ['node-1', 'node-2']);
+        nodes.cutOff('node-0', { from: ['node-1', 'node-2'] });
         const underWay = [
           started.find(id),
           started.trace(id),

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Admission, Contact, Disgover, Extension, ExtensionHost } from '../../src/index.js';
 import { expectCode } from '../support/expect-code.js';
-import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../support/simulated-group.js';
 
 const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString();
 const bytes = (said: string) => new Uint8Array(Buffer.from(said));
@@ -41,9 +41,9 @@ class Doorkeeper extends JoinHandler {
 
 /** `inside` has a doorkeeper; `outside` starts with it as a seed. */
 const atTheDoor = async (
-  scenario: (inside: Disgover, outside: Disgover, door: Doorkeeper, nodes: SimulatedNodes) => Promise<void>,
+  scenario: (inside: Disgover, outside: Disgover, door: Doorkeeper, nodes: SimulatedGroup) => Promise<void>,
 ) => {
-  const nodes = new SimulatedNodes(1);
+  const nodes = new SimulatedGroup(1);
   await nodes.run(async () => {
     const inside = await nodes.start('inside');
     const door = new Doorkeeper(inside);
@@ -100,7 +100,7 @@ describe('an extension that admits peers', () => {
     }));
 
   it('is asked after the option `admit`', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
       const inside = await nodes.start('inside', [], { admit: () => false });
       const door = new Doorkeeper(inside);

@@ -7,7 +7,7 @@ import { type Contact, Disgover, type Extension } from '../../src/index.js';
 import type { PackedContact, Staleness, Versions } from '../../src/plugin.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../support/simulated-group.js';
 
 const id = idOf('thing');
 
@@ -17,8 +17,8 @@ const extend = (node: Disgover, parts: Partial<Extension> = {}) =>
 type Trio = readonly [Disgover, Disgover, Disgover];
 
 /** Three nodes, so each holds all contacts. */
-function world(scenario: (trio: Trio, nodes: SimulatedNodes) => Promise<void>, options: NodeOptions = {}) {
-  const nodes = new SimulatedNodes(1, options);
+function world(scenario: (trio: Trio, nodes: SimulatedGroup) => Promise<void>, options: StartOptions = {}) {
+  const nodes = new SimulatedGroup(1, options);
   return nodes.run(async () => {
     const trio = [
       await nodes.start('a'),
@@ -31,7 +31,7 @@ function world(scenario: (trio: Trio, nodes: SimulatedNodes) => Promise<void>, o
 }
 
 /** A node that holds nothing, and so finds only what others answer. */
-const visitor = (nodes: SimulatedNodes) => nodes.start('visitor', ['a'], { listen: false });
+const visitor = (nodes: SimulatedGroup) => nodes.start('visitor', ['a'], { listen: false });
 
 const publish = (versions: Versions, contact: PackedContact) =>
   new Promise<void>((resolve) => versions.publish(contact, resolve));
@@ -135,7 +135,7 @@ describe('a copy that an extension vets', () => {
   it('is not found while it is doubtful, if its host does not answer', () =>
     world(async ([a, b], nodes) => {
       await b.register({ id, data: 'old' });
-      nodes.network.crash('b');
+      nodes.kill('b');
       extend(a, vetting('doubtful'));
       expect(await a.find(id)).to.equal(undefined);
     }));
@@ -230,7 +230,7 @@ describe('the admission that an extension can ask', () => {
     }));
 
   it('refuses forged contacts, and those of a second key', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     const start = (host: string) => {
       const { network, runtime } = nodes;
       return Disgover.start({ transport: memory({ network, host }), runtime, ...signed() });

@@ -2,11 +2,11 @@ import { expect } from 'chai';
 import { joinCluster, observeCluster } from '../../src/cluster/index.js';
 import { type Disgover, idOf } from '../../src/index.js';
 import { expectCode } from '../support/expect-code.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 
 /** The result of the call, and the codes of its warnings. The node has registered and updated the name `shop`. */
 async function outcomeOf(call: (node: Disgover) => Promise<unknown>) {
-  const nodes = new SimulatedNodes(1);
+  const nodes = new SimulatedGroup(1);
   let outcome: [result: unknown, ...warnings: string[]] = [undefined];
   await nodes.run(async () => {
     await nodes.startMany(2);

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { DisgoverError } from '../../src/base/errors.js';
 import type { Disgover } from '../../src/node/disgover.js';
 import { idOf } from '../support/ids.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 
 const NODES = 4;
@@ -86,7 +86,7 @@ describe('Disgover, under any sequence of calls', () => {
         fc.integer({ min: 1, max: 1_000 }),
         fc.constantFrom(0, 0.2),
         async (calls, seed, loss) => {
-          const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 1, max: 60 } });
+          const nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 1, max: 60 } });
           await nodes.run(async () => {
             await nodes.startMany(NODES);
             nodes.network.loss = loss;
@@ -127,7 +127,7 @@ describe('Disgover, under any sequence of calls', () => {
         // Where nodes outnumber the holders, those that ask hold nothing, as in a large network.
         fc.constantFrom(2, 20),
         async (steps, seed, k) => {
-          const nodes = new SimulatedNodes(seed, { k }, { latencyMs: { min: 1, max: 40 } });
+          const nodes = new SimulatedGroup(seed, { k }, { latencyMs: { min: 1, max: 40 } });
           await nodes.run(async () => {
             await nodes.startMany(NODES);
             /** The data that each name has in the end. */

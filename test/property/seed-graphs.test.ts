@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { groups, strangers } from '../support/one-group.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 
 const MINUTE = 60_000;
@@ -13,7 +13,7 @@ const FIRST = Number(process.env.SEED ?? sized(5, 1));
  * The seeds of each node, as a connected graph: a chain, a star or a random tree, with edges in random directions, and some random edges
  * more.
  */
-function seedGraph(runtime: SimulatedNodes['runtime']): number[][] {
+function seedGraph(runtime: SimulatedGroup['runtime']): number[][] {
   const count = 2 + runtime.integer(MAX_NODES - 1);
   const seeds: number[][] = Array.from({ length: count }, () => []);
   const told = (node: number, seed: number) => seeds[node]?.push(seed);
@@ -30,7 +30,7 @@ function seedGraph(runtime: SimulatedNodes['runtime']): number[][] {
 
 /** Ids follow from names, which differ from graph to graph: distances between ids are independent of the seeds. */
 async function converge(seed: number): Promise<string[]> {
-  const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 1, max: 50 } });
+  const nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 1, max: 50 } });
   const { runtime } = nodes;
   const graph = seedGraph(runtime);
   const names = graph.map((_, i) => `g${seed}-n${i}`);

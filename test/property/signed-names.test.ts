@@ -8,21 +8,21 @@ import { Identity } from '../../src/base/identity/identity.js';
 import { limits } from '../../src/base/limits.js';
 import type { Disgover } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 
 const id = idOf('dns/www');
 const STEPS = 16;
 
 class History {
-  readonly nodes: SimulatedNodes;
+  readonly nodes: SimulatedGroup;
   readonly steps: string[] = [];
   /** The data that each host has registered last, unless it has unregistered the name since. */
   readonly wanted: { owner?: string | undefined; rival?: string | undefined } = {};
   #started = 0;
 
   constructor(seed: number, replicas: number) {
-    this.nodes = new SimulatedNodes(seed, { replicas }, { latencyMs: { min: 2, max: 30 } });
+    this.nodes = new SimulatedGroup(seed, { replicas }, { latencyMs: { min: 2, max: 30 } });
   }
 
   start(name = `node-${this.#started++}`, listen = true): Promise<Disgover> {

@@ -8,19 +8,19 @@ import { Attempts } from '../../src/resolve/attempts.js';
 import { type Resolver, resolver } from '../../src/resolve/index.js';
 import { Pools } from '../../src/resolve/pools.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
-import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 import { sizeOf } from '../support/size-of.js';
 
 const hostsOf = async (names: Resolver, name: string) =>
   (await names.endpoints(name)).map(({ host }) => host);
 
-const simulated = (run: (nodes: SimulatedNodes) => Promise<void>) => () => {
-  const nodes = new SimulatedNodes(1);
+const simulated = (run: (nodes: SimulatedGroup) => Promise<void>) => () => {
+  const nodes = new SimulatedGroup(1);
   return nodes.run(() => run(nodes));
 };
 
 /** A resolver whose agent answers as `agent` says at that moment. */
-function ofFakeAgent({ runtime }: SimulatedNodes) {
+function ofFakeAgent({ runtime }: SimulatedGroup) {
   const agent = { host: 'one', status: 200, code: '', delayMs: 1, requests: 0 };
   const fetch = async () => {
     agent.requests++;
@@ -63,7 +63,7 @@ describe('a resolver', () => {
         await nodes.runtime.sleep(1_000);
         expect(await hostsOf(names, 'web')).to.deep.equal(['one']);
         if (end === 'closes') await host.node.close();
-        else nodes.network.partition(['a'], ['b']);
+        else nodes.cutOff('a', { from: ['b'] });
         await nodes.runtime.sleep(120_000);
         expect(await hostsOf(names, 'web')).to.deep.equal([]);
       }),
@@ -118,7 +118,7 @@ describe('a resolver', () => {
         const pools = new Pools(caller, nodes.runtime);
         const call = new Attempts(pools, 'db', undefined);
         expect((await call.next())?.host).to.equal('primary');
-        nodes.network.partition(['a'], ['b', 'c', ...Array.from({ length: 30 }, (_, i) => `node-${i}`)]);
+        nodes.cutOff('a', { from: ['b', 'c', ...Array.from({ length: 30 }, (_, i) => `node-${i}`)] });
         if (other === 'successor') await register(next, 'next');
         await nodes.runtime.sleep(100);
         call.failed();

@@ -1,16 +1,14 @@
 // Counts the frames that starting an actor takes in a simulated group with the default options.
 
 import { type Actors, actors } from '../../src/actors/index.js';
-import { Disgover } from '../../src/index.js';
-import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
-import { memory } from '../../transports/memory/index.js';
+import { ID_OF_KEY, SimulatedGroup } from './simulated-group.js';
 
 const CALLS = 100;
 const WINDOW_MS = 10_000;
 
 export function framesOfActors(hostCount: number) {
-  const runtime = new VirtualRuntime({ seed: 1 });
-  const network = new SimulatedNetwork(runtime, { latencyMs: { min: 2, max: 8 } });
+  const group = new SimulatedGroup(1, {}, { latencyMs: { min: 2, max: 8 } });
+  const { runtime, network } = group;
 
   async function framesDuring(gapMs: number, call: (i: number) => unknown): Promise<number> {
     const before = network.counts.frames;
@@ -26,14 +24,11 @@ export function framesOfActors(hostCount: number) {
   }
 
   return runtime.run(async () => {
-    const nodes: Disgover[] = [];
-    for (let i = 0; i < hostCount; i++) {
-      const transport = memory({ network, host: `host-${i}` });
-      const seeds = nodes.slice(0, 1).map(({ contact }) => contact);
-      nodes.push(await Disgover.start({ transport, seeds, runtime: network.startProcess(`host-${i}`) }));
-    }
+    for (let i = 0; i < hostCount; i++) await group.start(`host-${i}`, i === 0 ? [] : ['host-0'], ID_OF_KEY);
     await runtime.sleep(40_000);
-    const hosts = nodes.map((node) => actors(node, { prefix: 'room/', idleMs: Infinity, activate: () => 0 }));
+    const hosts = group.all.map((node) =>
+      actors(node, { prefix: 'room/', idleMs: Infinity, activate: () => 0 }),
+    );
     // Leases are renewed from the first actor on.
     for (const [i, rooms] of hosts.entries()) await rooms.locate(`first-${i}`);
     const [first, victim] = [hosts[0], hosts.at(-1)] as [Actors<number>, Actors<number>];
@@ -42,11 +37,11 @@ export function framesOfActors(hostCount: number) {
     await framesDuring(0, (i) => Promise.all(['early', 'late'].map((when) => victim.locate(`${when}-${i}`))));
     // These calls wait for the host's lease together. Later ones come one by one, and find its death proved.
     const takeOverInBurst = await framesOf(25, (i) => {
-      if (i === 0) network.crash(`host-${hostCount - 1}`);
+      if (i === 0) group.kill(`host-${hostCount - 1}`);
       return first.locate(`early-${i}`);
     });
     const takeOver = await framesOf(100, (i) => first.locate(`late-${i}`));
-    await Promise.all(nodes.slice(0, -1).map((node) => node.close({ timeoutMs: 0 })));
+    await group.close();
     return { activation, activationInBurst, takeOver, takeOverInBurst };
   });
 }

@@ -53,8 +53,9 @@ export class AgentMachines {
     return machine;
   }
 
-  partition(...sides: readonly (readonly Machine[])[]): () => void {
-    return this.network.partition(...sides.map((side) => side.map(({ host }) => host)));
+  partition(side: readonly Machine[], others: readonly Machine[]): () => void {
+    const hostOf = ({ host }: Machine) => host;
+    return this.group.cutOff(side.map(hostOf), { from: others.map(hostOf) });
   }
 }
 

@@ -1,18 +1,25 @@
-// Whole clusters on a simulated network, in virtual time.
+// The nodes of a simulated group as members of a cluster.
 
-import type { ContactId } from '../../src/base/id/contact-id.js';
 import { Identity } from '../../src/base/identity/identity.js';
 import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';
 import type { MemberState } from '../../src/cluster/members/state.js';
+import type { VirtualRuntime } from '../../src/testing/index.js';
 import { idOf } from './ids.js';
-import { SimulatedNodes } from './simulated-nodes.js';
+import { SimulatedGroup } from './simulated-group.js';
 
-export class SimulatedClusters extends SimulatedNodes {
+export class Clusters {
+  readonly group: SimulatedGroup;
+  readonly runtime: VirtualRuntime;
   readonly #clusters = new Map<string, Cluster>();
+
+  constructor(group = new SimulatedGroup()) {
+    this.group = group;
+    this.runtime = group.runtime;
+  }
 
   /** Starts a node at the host `name`, which joins. `seeds`: names of hosts. */
   async join(name: string, seeds: readonly string[] = [], options: ClusterOptions = {}): Promise<Cluster> {
-    const cluster = await joinCluster(await this.start(name, seeds), options);
+    const cluster = await joinCluster(await this.group.start(name, seeds), options);
     this.#clusters.set(name, cluster);
     return cluster;
   }
@@ -51,24 +58,9 @@ export function identityOf(name: string): Identity {
   return identity;
 }
 
-/** Its nodes have keys, as a control plane requires. */
-export class KeyedClusters extends SimulatedClusters {
-  /** By host: the name that its key is derived from. Default the host's own name. */
-  readonly keyNames = new Map<string, string>();
-
-  idOf(name: string): ContactId {
-    return this.#identityOf(name).id;
-  }
-
-  override start(name: string, seeds: readonly string[] = [], options: object = {}) {
-    const identity = this.#identityOf(name);
-    return super.start(name, seeds, { id: identity.id, identity, ...options });
-  }
-
-  #identityOf(name: string): Identity {
-    return identityOf(this.keyNames.get(name) ?? name);
-  }
-}
+/** Its nodes have keys, as a control plane requires. `keyNameOf` gives the name that a host's key is derived from. */
+export const keyedGroup = (seed: number, keyNameOf = (host: string) => host) =>
+  new SimulatedGroup(seed, (host) => ({ identity: identityOf(keyNameOf(host)) }));
 
 export const names = (count: number, first = 0): readonly string[] =>
   Array.from({ length: count }, (_, i) => `node-${first + i}`);

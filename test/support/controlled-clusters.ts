@@ -2,14 +2,18 @@
 
 import type { ClusterOptions } from '../../src/cluster/index.js';
 import { type ControllerOptions, controller, sqlite } from '../../src/control/index.js';
-import { KeyedClusters } from './clusters.js';
+import { Clusters, identityOf, keyedGroup } from './clusters.js';
 
-export class Controlled extends KeyedClusters {
+export class Controlled extends Clusters {
   readonly store = sqlite(':memory:', { runtime: this.runtime });
 
-  override async close() {
-    await super.close();
-    await this.store.close();
+  constructor(seed: number) {
+    super(keyedGroup(seed));
+    this.group.alsoClose(this.store);
+  }
+
+  idOf(name: string) {
+    return identityOf(name).id;
   }
 
   /** A controller on the store of all. */
@@ -42,5 +46,5 @@ export const controlled = (scenario: (world: Controlled) => Promise<void>) => as
   const world = new Controlled(1);
   // The first use of SQLite loads it, which takes real time.
   await world.store.read('');
-  await world.run(() => scenario(world));
+  await world.group.run(() => scenario(world));
 };

@@ -1,8 +1,9 @@
 // Controllers with a store each that start together, in virtual time: they name each other, and no control plane is there yet.
 
+import assert from 'node:assert/strict';
 import { type Cluster, joinCluster } from '../../src/cluster/index.js';
 import { type ControlBackend, type Controller, controller, sqlite } from '../../src/control/index.js';
-import { KeyedClusters } from './clusters.js';
+import { identityOf, keyedGroup } from './clusters.js';
 
 export interface Founder {
   readonly cluster: Cluster;
@@ -28,32 +29,34 @@ export async function foundersOf(
   seed: number,
   { names, firstFailsAfterMs, settledMs = 5_000 }: FoundersOptions,
 ): Promise<readonly Founder[]> {
-  const world = new KeyedClusters(seed);
-  for (const name of names) world.keyNames.set(name, `${name} ${seed}`);
-  const [first] = [...names].sort((one, other) => (world.idOf(one) < world.idOf(other) ? -1 : 1));
-  const stores = new Map(names.map((name) => [name, sqlite(':memory:', { runtime: world.runtime })]));
+  const keyNameOf = (name: string) => `${name} ${seed}`;
+  const idOf = (name: string) => identityOf(keyNameOf(name)).id;
+  const group = keyedGroup(seed, keyNameOf);
+  const [first] = [...names].sort((one, other) => (idOf(one) < idOf(other) ? -1 : 1));
+  const stores = new Map(names.map((name) => [name, sqlite(':memory:', { runtime: group.runtime })]));
   // The first use of SQLite loads it, which takes real time.
   await Promise.all([...stores.values()].map((store) => store.read('')));
   const founders = new Map<string, Founder>();
 
   async function start(name: string): Promise<void> {
-    await world.runtime.sleep(world.runtime.integer(APART_MS));
+    await group.runtime.sleep(group.runtime.integer(APART_MS));
     const faults: string[] = [];
     const control = controller(stores.get(name) as ControlBackend, {
       onFault: ({ code }) => faults.push(code),
     });
     const seeds = names.filter((other) => other !== name);
-    const joined = joinCluster(await world.start(name, seeds), { control });
+    const joined = joinCluster(await group.start(name, seeds), { control });
     if (firstFailsAfterMs !== undefined && name === first) {
-      await world.runtime.sleep(firstFailsAfterMs);
-      world.network.crash(name);
-      await joined;
+      await group.runtime.sleep(firstFailsAfterMs);
+      group.kill(name);
+      // The kill may interrupt the join.
+      await joined.catch(({ code }) => assert.equal(code, 'ERR_CLOSED'));
     } else founders.set(name, { cluster: await joined, controller: control, faults });
   }
 
-  await world.run(async () => {
+  await group.run(async () => {
     await Promise.all(names.map(start));
-    await world.runtime.sleep(settledMs);
+    await group.runtime.sleep(settledMs);
   });
   return [...founders.values()];
 }

@@ -1,7 +1,7 @@
 // Hosts that all add to one grow-only counter at once, in virtual time.
 
 import type { ArbiterFunction, Contact, Disgover } from '../../src/index.js';
-import { SimulatedNodes } from './simulated-nodes.js';
+import { SimulatedGroup } from './simulated-group.js';
 
 type Counts = Record<string, number>;
 const name = 'visits';
@@ -24,7 +24,7 @@ export async function addToCounter({
   const write = async (node: Disgover, i: number) => {
     for (let count = 1; count <= adds; count++) await node.register({ name, data: { [`host-${i}`]: count } });
   };
-  const group = new SimulatedNodes(seed, { arbiter });
+  const group = new SimulatedGroup(seed, { arbiter });
   await group.run(async () => {
     await group.startMany(nodes);
     await group.runtime.sleep(20_000);

@@ -16,11 +16,11 @@ const SETTLED_MS = 45_000;
 export async function rowsFromLeader(rows: number, seed: 'leader' | 'b'): Promise<number> {
   let sent = 0;
   await controlled(async (world) => {
-    const inner = memory({ network: world.network, host: 'leader', port: 1 });
+    const inner = memory({ network: world.group.network, host: 'leader', port: 1 });
     const transport = countingRows(inner, (count) => {
       sent += count;
     });
-    const leader = await world.start('leader', [], { transport });
+    const leader = await world.group.start('leader', [], { transport });
     await joinCluster(leader, { control: world.controller() });
     await Promise.all(Array.from({ length: rows }, () => leader.register({})));
     for (const name of ['b', 'c']) await world.join(name, ['leader']);

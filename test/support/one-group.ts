@@ -1,9 +1,9 @@
 // Whether nodes are one group: each finds each.
 
-import type { SimulatedNodes } from './simulated-nodes.js';
+import type { SimulatedGroup } from './simulated-group.js';
 
 /** The pairs of nodes of which the first does not find the second. */
-export async function strangers(nodes: SimulatedNodes): Promise<string[]> {
+export async function strangers(nodes: SimulatedGroup): Promise<string[]> {
   const missing: string[] = [];
   for (const [from, node] of nodes.byName) {
     for (const [to, { id }] of nodes.byName) {
@@ -15,7 +15,7 @@ export async function strangers(nodes: SimulatedNodes): Promise<string[]> {
 }
 
 /** How many groups there are, as tables have it. */
-export function groups(nodes: SimulatedNodes): number {
+export function groups(nodes: SimulatedGroup): number {
   const groupOf = new Map(nodes.all.map(({ id }, i) => [id as string, i]));
   for (const node of nodes.all) {
     for (const { id } of node.snapshot().nodes) {

@@ -1,108 +1,84 @@
-// A settled group with three replicas, whose processes can be paused, and the calls of their programs.
+// A settled group with three replicas, and the claims and finds of its hosts.
 
 import { closestOf } from '../../src/base/id/closest-list.js';
 import { keyOfId } from '../../src/base/id/key.js';
-import {
-  type ClaimOptions,
-  type ClaimResult,
-  type Disgover,
-  Identity,
-  idOf,
-  type Transport,
-} from '../../src/index.js';
-import { memory } from '../../transports/memory/index.js';
-import { type NodeOptions, SimulatedNodes, type StartOptions } from './simulated-nodes.js';
+import { type ClaimOptions, type ClaimResult, Identity, idOf, type Transport } from '../../src/index.js';
+import { type SharedOptions, SimulatedGroup, type StartOptions } from './simulated-group.js';
 import { unattested } from './unattested.js';
 
 export const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `cart-${i}`);
 
 /** The options of a node that has the key with this number. */
-export const withKey = (key: number): StartOptions =>
-  ({ id: undefined, identity: new Identity(new Uint8Array(32).fill(key)) }) as never;
+export const withKey = (key: number): StartOptions => ({
+  identity: new Identity(new Uint8Array(32).fill(key)),
+});
 
-export class OwnerNodes extends SimulatedNodes {
-  hasNat = false;
+/** A transport whose links do not show where their other ends listen, so that holders must dial back. */
+export function behindNat(nodes: SimulatedGroup, host: string): Transport {
+  return unattested(nodes.transportOf(host));
+}
 
-  override start(name: string, seeds: readonly string[] = ['node-0'], options?: StartOptions) {
-    const transport = this.hasNat ? { transport: this.behindNat(name) } : {};
-    const all = { runtime: this.network.startProcess(name), ...transport, ...options };
-    return super.start(name, seeds, all as StartOptions);
-  }
+/** Each claim has the name of its host as data. */
+export function claimAll(
+  nodes: SimulatedGroup,
+  host: string,
+  names: readonly string[],
+  options?: ClaimOptions,
+): Promise<ClaimResult[]> {
+  return Promise.all(names.map((name) => nodes.get(host).claim({ name, data: host }, options)));
+}
 
-  /** A transport whose links do not show where their other ends listen, so that holders must dial back. */
-  behindNat(host: string): Transport {
-    return unattested(memory({ network: this.network, host, port: 1 }));
-  }
+export async function claimAt(
+  nodes: SimulatedGroup,
+  host: string,
+  options?: ClaimOptions,
+): Promise<ClaimResult> {
+  return (await claimAll(nodes, host, namesOf(1), options))[0] as ClaimResult;
+}
 
-  /** Each claim has the name of its host as data. */
-  claimAll(host: string, names: readonly string[], options?: ClaimOptions): Promise<ClaimResult[]> {
-    return Promise.all(names.map((name) => this.get(host).claim({ name, data: host }, options)));
-  }
+/** The distinct results of fresh finds: the owner's name, `undefined`, or the code of an error. */
+export async function ownersSeenBy(
+  nodes: SimulatedGroup,
+  host: string,
+  names: readonly string[] = namesOf(1),
+): Promise<unknown[]> {
+  const find = (name: string) =>
+    nodes
+      .get(host)
+      .find({ name }, { fresh: true })
+      .then(
+        (contact) => contact?.data,
+        ({ code }) => code,
+      );
+  return [...new Set(await Promise.all(names.map(find)))];
+}
 
-  async claim(host: string, options?: ClaimOptions): Promise<ClaimResult> {
-    return (await this.claimAll(host, namesOf(1), options))[0] as ClaimResult;
-  }
+/** The names of the nodes `from` up to below `to`. */
+export function hostRange(from: number, to: number): string[] {
+  return Array.from({ length: to - from }, (_, i) => `node-${from + i}`);
+}
 
-  /** The distinct results of fresh finds: the owner's name, `undefined`, or the code of an error. */
-  async ownersSeenBy(host: string, names: readonly string[] = namesOf(1)): Promise<unknown[]> {
-    const find = (name: string) =>
-      this.get(host)
-        .find({ name }, { fresh: true })
-        .then(
-          (contact) => contact?.data,
-          ({ code }) => code,
-        );
-    return [...new Set(await Promise.all(names.map(find)))];
-  }
-
-  /** The names of the nodes `from` up to below `to`. */
-  range(from: number, to: number): string[] {
-    return Array.from({ length: to - from }, (_, i) => `node-${from + i}`);
-  }
-
-  /** The hosts, the closest to the name of `claim` first. */
-  byDistance(): string[] {
-    const hosts = [...this.byName].map(([host, { id }]) => ({ host, key: keyOfId(id) }));
-    return closestOf(keyOfId(idOf('cart-0')), hosts, hosts.length).map(({ host }) => host);
-  }
-
-  /** Returns the function that ends the cut. */
-  cutOff(...hosts: string[]): () => void {
-    const others = [...this.byName.keys()].filter((name) => !hosts.includes(name));
-    return this.network.partition(hosts, others);
-  }
-
-  kill(host: string): void {
-    this.network.crash(host);
-    void this.take(host).close({ timeoutMs: 0 });
-  }
-
-  /** Removes a node from those that the end of the scenario closes. */
-  take(host: string): Disgover {
-    const node = this.get(host);
-    this.byName.delete(host);
-    return node;
-  }
-
-  /** The virtual time that the call takes. */
-  async msOf(call: Promise<unknown>): Promise<number> {
-    const from = this.runtime.now();
-    await call;
-    return this.runtime.now() - from;
-  }
+/** The hosts, the closest to the name first. The default is the name of `claimAt`. */
+export function byDistance(nodes: SimulatedGroup, name = 'cart-0'): string[] {
+  const hosts = [...nodes.byName].map(([host, { id }]) => ({ host, key: keyOfId(id) }));
+  return closestOf(keyOfId(idOf(name)), hosts, hosts.length).map(({ host }) => host);
 }
 
 export function amongOwners(
-  scenario: (nodes: OwnerNodes) => Promise<void>,
+  scenario: (nodes: SimulatedGroup) => Promise<void>,
   {
     count = 24,
     hasNat = false,
     maxMs = 3_600_000,
     ...options
-  }: NodeOptions & { count?: number; hasNat?: boolean; maxMs?: number } = {},
+  }: StartOptions & { count?: number; hasNat?: boolean; maxMs?: number } = {},
 ): Promise<void> {
-  const nodes = new OwnerNodes(1, { replicas: 3, ...options }, { latencyMs: { min: 2, max: 8 } });
-  nodes.hasNat = hasNat;
+  const shared: SharedOptions = (host, group) => ({
+    replicas: 3,
+    ...(hasNat && { transport: behindNat(group, host) }),
+    ...options,
+  });
+  const nodes = new SimulatedGroup(1, shared, { latencyMs: { min: 2, max: 8 } });
   return nodes.run(
     async () => {
       await nodes.startMany(count);

@@ -48,7 +48,7 @@ export async function splitAndHeal(split: Split): Promise<Outcome> {
   const world = new Controlled(split.seed);
   await world.store.read('');
   let outcome: Outcome | undefined;
-  await world.run(async () => {
+  await world.group.run(async () => {
     const bytes = await grow(world, split);
     await register(world, split);
     outcome = { ...bytes, ...(await cut(world, split)) };
@@ -57,14 +57,14 @@ export async function splitAndHeal(split: Split): Promise<Outcome> {
 }
 
 async function grow(world: Controlled, { members, control, onStep }: Split) {
-  const { runtime, network } = world;
+  const { runtime, network } = world.group;
   const join = (name: string) => world.join(name, ['node-0']);
   await world.join('node-0', [], control ? { control: world.controller() } : {});
   const early = names(members - 1, 1);
   const late = early.slice(-MEASURED_JOINS);
   for (let i = 0; i < early.length - late.length; i += WAVE) {
     await Promise.all(early.slice(i, Math.min(i + WAVE, early.length - late.length)).map(join));
-    onStep?.(`${world.byName.size} members`);
+    onStep?.(`${world.group.byName.size} members`);
   }
   await runtime.sleep(SETTLE_MS);
   onStep?.('settled');
@@ -101,7 +101,7 @@ async function cut(world: Controlled, { members, away, seconds, onStep }: Split)
     };
     for (const cluster of world.clusters(side)) void follow(cluster, stop.signal, note);
   }
-  const heal = world.network.partition(...sides);
+  const heal = world.group.cutOff(sides[0], { from: sides[1] });
   for (let second = 1; second <= seconds; second++) {
     await world.runtime.sleep(1_000);
     onStep?.(`cut off for ${second} s`);

@@ -3,15 +3,29 @@
 import { expect } from 'chai';
 import type { Cluster, ClusterOptions } from '../../src/cluster/index.js';
 import { type Controller, type ControllerOptions, controller } from '../../src/control/index.js';
-import { KeyedClusters } from './clusters.js';
+import { Clusters, identityOf, keyedGroup } from './clusters.js';
 import { ControlStore } from './simulated-control-store.js';
 
 export const MANUAL: ControllerOptions = { admit: () => 'guest' };
 
-export class Recovering extends KeyedClusters {
+export class Recovering extends Clusters {
   readonly store = new ControlStore(this.runtime);
   readonly controllers = new Map<string, Controller>();
   readonly faults: string[] = [];
+  /** The name that a host's key is derived from, if it is not the host's own. */
+  readonly #keyNames = new Map<string, string>();
+
+  constructor(seed: number) {
+    super(keyedGroup(seed, (host) => this.#keyNameOf(host)));
+  }
+
+  idOf(name: string) {
+    return identityOf(this.#keyNameOf(name)).id;
+  }
+
+  #keyNameOf(host: string): string {
+    return this.#keyNames.get(host) ?? host;
+  }
 
   /** Starts a controller. */
   async lead(
@@ -39,13 +53,13 @@ export class Recovering extends KeyedClusters {
     return control;
   }
 
-  /** Ends processes without a word to the others. */
+  /** Closes nodes at once, without withdrawals. */
   async stop(names: string): Promise<void> {
-    for (const name of names) await this.get(name).close({ withdraw: false, timeoutMs: 0 });
+    for (const name of names) await this.group.get(name).close({ withdraw: false, timeoutMs: 0 });
   }
 
   newKey(name: string): void {
-    this.keyNames.set(name, `${this.keyNames.get(name) ?? name}1`);
+    this.#keyNames.set(name, `${this.#keyNameOf(name)}1`);
   }
 
   member(name: string): Cluster {
@@ -86,5 +100,5 @@ export const recovering =
   (scenario: (world: Recovering) => Promise<void>, seed = 1) =>
   () => {
     const world = new Recovering(seed);
-    return world.run(() => scenario(world));
+    return world.group.run(() => scenario(world));
   };

@@ -4,6 +4,7 @@
 // are functions that take a group.
 
 import { Disgover, type DisgoverOptions, idOf, type Transport } from '../../src/index.js';
+import type { SimulatedHost } from '../../src/testing/host.js';
 import { SimulatedNetwork, type SimulatedNetworkOptions, VirtualRuntime } from '../../src/testing/index.js';
 import { latencyOf } from '../../src/testing/latency.js';
 import { memory } from '../../transports/memory/index.js';
@@ -21,12 +22,19 @@ export type Host = string | Disgover;
 /** Ends a fault. */
 export type Repair = () => void;
 
+interface Closable {
+  close(): Promise<unknown>;
+}
+
 export interface StartOptions extends Partial<DisgoverOptions> {
   /** False for a client-only node. */
   readonly listen?: boolean;
   /** The exports of an earlier release, which the node runs instead of the sources. */
   readonly build?: { readonly Disgover: typeof Disgover; readonly memory: typeof memory };
 }
+
+/** The node derives its id from a random key, as it does by default outside tests. */
+export const ID_OF_KEY = { id: undefined } as unknown as StartOptions;
 
 /** The options of every node. */
 export type SharedOptions = StartOptions | ((host: string, group: SimulatedGroup) => StartOptions);
@@ -52,6 +60,8 @@ export class SimulatedGroup {
   /** Each function applies a current cut to the hosts that are known now. */
   readonly #cuts = new Set<() => void>();
   readonly #delays = new Set<{ readonly host: string; readonly oneWayMs: number }>();
+  readonly #pauses = new Set<Repair>();
+  readonly #others: Closable[] = [];
   #delayedLatency: SimulatedNetwork['latencyMs'] | undefined;
 
   constructor(seed = 1, shared: SharedOptions = {}, network: SimulatedNetworkOptions = {}) {
@@ -84,6 +94,20 @@ export class SimulatedGroup {
   /** A random node. */
   any(): Disgover {
     return this.all[this.runtime.integer(this.byName.size)] as Disgover;
+  }
+
+  /** Distinct random nodes. */
+  some(count: number): Disgover[] {
+    const nodes = new Set<Disgover>();
+    while (nodes.size < Math.min(count, this.byName.size)) nodes.add(this.any());
+    return [...nodes];
+  }
+
+  /** The virtual time that the call takes. */
+  async msOf(call: Promise<unknown>): Promise<number> {
+    const from = this.runtime.now();
+    await call;
+    return this.runtime.now() - from;
   }
 
   /** The `runtime` of the host's node. It starts a process if the host is new or was killed. */
@@ -142,7 +166,9 @@ export class SimulatedGroup {
 
   /** Like SIGSTOP: timers and incoming frames wait. The test must not call the node meanwhile. */
   pause(host: Host): Repair {
-    return this.processOf(host).pause();
+    const resume = this.processOf(host).pause();
+    this.#pauses.add(resume);
+    return resume;
   }
 
   /** Drops frames and dials, while the processes keep running. */
@@ -173,6 +199,11 @@ export class SimulatedGroup {
     this.network.heal();
   }
 
+  /** Resets the connections of the host. Its process keeps running, and may dial again at once. */
+  breakLinks(host: Host): void {
+    for (const wire of (this.network.trafficOf(this.nameOf(host)) as SimulatedHost).wires) wire.break();
+  }
+
   /** Adds this time to each round trip of the host. Between two slow hosts, the longer time counts. */
   slowDown(host: Host, roundTripMs: number): Repair {
     if (this.network.latencyMs !== this.#delayedLatency) {
@@ -185,9 +216,16 @@ export class SimulatedGroup {
     return () => this.#delays.delete(delay);
   }
 
-  /** Closes all nodes together, so they withdraw nothing. */
+  /** Makes `close` also close something that is no node of the group, such as a store or a raw peer. */
+  alsoClose(other: Closable): void {
+    this.#others.push(other);
+  }
+
+  /** Ends all pauses, and closes all nodes together, so they withdraw nothing. */
   async close(): Promise<void> {
+    for (const resume of this.#pauses) resume();
     await Promise.all(this.all.map((node) => node.close(AT_ONCE)));
+    await Promise.all(this.#others.splice(0).map((other) => other.close()));
   }
 
   /**

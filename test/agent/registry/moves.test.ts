@@ -567,13 +567,11 @@ describe('an entity of a program', () => {
     it(
       `takes over a put whose announce still waits for a stopped node, as ${kind}`,
       story(async ({ world, a, sleep }) => {
-        const { network, runtime } = world;
-        const start = (host: string) =>
-          Disgover.start({ transport: memory({ network, host, port: 1 }), runtime, seeds: [a.node.contact] });
+        const start = (host: string) => world.group.start(host, [], { seeds: [a.node.contact] });
         const node = kind === 'member' ? (await world.add('program')).node : await start('127.1.0.99');
         await start('127.1.0.98');
         await sleep(2_000);
-        network.freeze('127.1.0.98');
+        world.group.pause('127.1.0.98');
         const delays = [500, 1_000, 2_000, 2_500, 3_000, 3_500, 4_000, 5_000];
         await Promise.all(
           delays.map(async (ms) => {

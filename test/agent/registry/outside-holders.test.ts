@@ -28,10 +28,7 @@ describe('a find at an agent, of an entity outside the cluster', () => {
       await host.register({ id: idOf('db'), data: 1 });
       const statusOf = async (query: string) => (await a.ask('GET', `/v1/names/db?${query}`)).status;
       expect(await statusOf('alive=true')).to.equal(200);
-      world.network.partition(
-        ['127.1.0.99'],
-        world.machines.map(({ host }) => host),
-      );
+      world.group.cutOff('127.1.0.99');
       await sleep(2_000);
       expect(await statusOf('alive=true')).to.equal(200);
       expect(await statusOf('alive=true&maxAge=1s')).to.equal(404);

@@ -70,7 +70,7 @@ describe('orders', () => {
       const office = officeOf(world, killed) as Office;
       const left = names.filter((name) => name !== killed);
       expect(world.clusters(left).every((cluster) => cluster.accepts(office))).to.equal(true);
-      world.network.crash(killed);
+      world.group.kill(killed);
       const isNext = ({ order, term }: Office) => order === office.order && term > office.term;
       const untilNext = await world.until(['a'], () => appointed.some(isNext));
       const untilAll =
@@ -93,9 +93,9 @@ describe('orders', () => {
       const before = shown(world.clusters(['a'])[0] as Cluster);
       const herald = names.find((name) => name !== 'a' && officeOf(world, name) !== undefined) as string;
       const left = names.filter((name) => name !== 'a' && name !== herald);
-      world.network.crash('a');
+      world.group.kill('a');
       await world.until(left, ({ control }) => control.state === 'degraded');
-      world.network.crash(herald);
+      world.group.kill(herald);
       await world.runtime.sleep(60_000);
       expect(new Set(world.clusters(left).map(shown))).to.deep.equal(new Set([before]));
     }),

@@ -4,16 +4,16 @@ import type { BootstrapReport } from '../../../src/dht/join-report.js';
 import { type Disgover, DisgoverError } from '../../../src/index.js';
 import type { Transport } from '../../../src/plugin.js';
 import { ScriptedSource } from '../../support/scripted-source.js';
-import { addressOf, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 
 const SECOND = 1_000;
 
 /** What a node tells that was started with these seeds, a while later. */
 async function reportOfNode(
-  seeds: (nodes: SimulatedNodes) => NonNullable<Parameters<typeof Disgover.start>[0]['seeds']>,
-  around: (nodes: SimulatedNodes) => Promise<unknown> = async () => {},
+  seeds: (nodes: SimulatedGroup) => NonNullable<Parameters<typeof Disgover.start>[0]['seeds']>,
+  around: (nodes: SimulatedGroup) => Promise<unknown> = async () => {},
 ): Promise<BootstrapReport> {
-  const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });
+  const nodes = new SimulatedGroup(1, {}, { latencyMs: 10 });
   let report: BootstrapReport | undefined;
   await nodes.run(async () => {
     await around(nodes);
@@ -80,7 +80,7 @@ describe('node.bootstrap.explain', () => {
         dial: () => Promise.reject(fault),
         close: async () => {},
       };
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const node = await nodes.start('node', [], { transport, seeds: ['tcp://typo.example:1'] });
         expect(node.bootstrap.explain().seeds[0]?.fault?.hint ?? '').to.match(hint);

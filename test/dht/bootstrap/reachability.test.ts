@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import type { Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { quietWorld } from '../../support/quiet-world.js';
-import type { SimulatedNodes } from '../../support/simulated-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { backlogged, hostAttested } from '../../support/unattested.js';
 
-function start(nodes: SimulatedNodes, host: string, wrap = (transport: Transport) => transport) {
+function start(nodes: SimulatedGroup, host: string, wrap = (transport: Transport) => transport) {
   const transport = wrap(hostAttested(memory({ network: nodes.network, host, port: 1 })));
   return nodes.start(host, ['node-0'], { transport });
 }
@@ -49,7 +49,7 @@ describe('the state of a node', () => {
       const states: string[] = [];
       nodes.get('node-3').on('state', ({ state }) => states.push(state));
       await nodes.runtime.sleep(200_000);
-      nodes.network.partition(['node-3'], ['node-0', 'node-1', 'node-2']);
+      nodes.cutOff('node-3', { from: ['node-0', 'node-1', 'node-2'] });
       await nodes.runtime.sleep(40_000);
       expect(states).to.deep.equal(['isolated']);
     }));

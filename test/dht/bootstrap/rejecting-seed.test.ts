@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
 import { quietWorld } from '../../support/quiet-world.js';
-import type { NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import type { SimulatedGroup, StartOptions } from '../../support/simulated-group.js';
 
 const secret = new Uint8Array(32).map((_, i) => 7 * i);
 const claim = (node: Disgover) =>
@@ -12,7 +12,7 @@ const claim = (node: Disgover) =>
   );
 
 /** Two hosts that may run alone, and have each other as seeds. */
-async function startInTurn(nodes: SimulatedNodes, optionsOfFirst: NodeOptions) {
+async function startInTurn(nodes: SimulatedGroup, optionsOfFirst: StartOptions) {
   const first = await nodes.start('first', ['second'], { expect: 1, ...optionsOfFirst });
   await nodes.runtime.sleep(10_000);
   const second = await nodes.start('second', ['first'], { expect: 1 });
@@ -53,7 +53,7 @@ describe('a new node that may run alone', () => {
   it('runs alone only after the rejecting seed has been silent for 30 s', () =>
     quietWorld(async (nodes) => {
       const { second } = await startInTurn(nodes, { secret });
-      nodes.network.partition(['first'], ['second']);
+      nodes.cutOff('first', { from: ['second'] });
       await nodes.runtime.sleep(30_000);
       expect(second.state).to.equal('isolated');
       await nodes.runtime.sleep(45_000);

@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import type { Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { quietWorld } from '../../support/quiet-world.js';
-import type { SimulatedNodes } from '../../support/simulated-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 /** Starts a node with the seed `app`. A dial of that name connects to the first of `hosts`. */
-function startReplica(nodes: SimulatedNodes, host: string, hosts: () => string[], options = {}) {
+function startReplica(nodes: SimulatedGroup, host: string, hosts: () => string[], options = {}) {
   const inner = memory({ network: nodes.network, host, port: 1 });
   const transport: Transport = {
     name: inner.name,

@@ -4,13 +4,13 @@ import { quietWorld } from '../../support/quiet-world.js';
 describe('the start of a node', () => {
   it('takes under 2 s throughout a deploy of 50 nodes whose old addresses fall silent', () =>
     quietWorld(async (nodes) => {
-      const { runtime, network } = nodes;
+      const { runtime } = nodes;
       await nodes.startMany(51);
       const { id } = await nodes.get('node-0').register({});
       await runtime.sleep(120_000);
       for (let i = 1; i <= 50; i++) {
         await nodes.get(`node-${i}`).close();
-        network.crash(`node-${i}`, { silent: true });
+        nodes.kill(`node-${i}`, { silent: true });
         const before = runtime.now();
         const node = await nodes.start(`new-${i}`, ['node-0']);
         expect(runtime.now() - before, `start ${i}`).to.be.below(2_000);

@@ -10,7 +10,7 @@ import { unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
 import { Tombstones } from '../../../src/dht/contacts/tombstones.js';
 import { encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const NAMES = Array.from({ length: 20 }, (_, i) => `cart-${i}`);
 
@@ -39,7 +39,7 @@ describe('contacts that arrive between much garbage share their slabs', () => {
     });
 
   it('at their host and their holder, once they have outlived the contacts that were stored with them', async () => {
-    const world = new SimulatedNodes(1);
+    const world = new SimulatedGroup(1);
     await world.run(async () => {
       await world.startMany(2);
       await world.runtime.sleep(60_000);

@@ -6,7 +6,7 @@ import { memory } from '../../../transports/memory/index.js';
 import { BusyRuntime } from '../../support/busy-runtime.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const COUNT = 300;
 const ids = Array.from({ length: COUNT }, (_, i) => idOf(`entity-${i}`));
@@ -140,7 +140,7 @@ describe('Disgover.register, beside other calls', () => {
   const id = idOf('lamp');
 
   function amongNodes(listen: boolean, scenario: (host: Disgover, changes: unknown[]) => Promise<void>) {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     return nodes.run(async () => {
       await nodes.startMany(5);
       const host = await nodes.start('host', ['node-0'], { listen });

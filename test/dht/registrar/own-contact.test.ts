@@ -7,7 +7,7 @@ import { union } from '../../../arbiters/union.js';
 import { advance, vectorClock } from '../../../arbiters/vector-clock.js';
 import { type Contact, type Disgover, Identity } from '../../../src/index.js';
 import { plainArbiters } from '../../support/plain-arbiters.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'billing';
 const dataOf = (load: number) => ({ load, workers: { ada: 1 } });
@@ -20,7 +20,7 @@ const sets = {
   'gSet with leases': () => gSet({ path: 'workers', leases: true }),
   compose: () => compose({ rest: vectorClock(), fields: { 'data.workers': union() } }),
 };
-const versioned: Record<string, () => NodeOptions> = {
+const versioned: Record<string, () => StartOptions> = {
   vectorClock,
   lastWriteWins,
   signed: () => {
@@ -34,8 +34,8 @@ const versioned: Record<string, () => NodeOptions> = {
   ...sets,
 };
 
-function withHosts(options: () => NodeOptions, test: (host: Disgover, other: Disgover) => Promise<void>) {
-  const nodes = new SimulatedNodes(1);
+function withHosts(options: () => StartOptions, test: (host: Disgover, other: Disgover) => Promise<void>) {
+  const nodes = new SimulatedGroup(1);
   return nodes.run(async () => {
     await nodes.start('seed', [], options());
     await test(

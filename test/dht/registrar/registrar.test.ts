@@ -3,7 +3,7 @@ import { gSet } from '../../../arbiters/g-set.js';
 import type { Disgover } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const ids = Array.from({ length: 20 }, (_, i) => idOf(`entity-${i}`));
 
@@ -60,7 +60,7 @@ class Caller {
 }
 
 /** Calls for one id, or for all of them at once, which are swept, with random pauses between them. */
-async function overlap(nodes: SimulatedNodes, steps: number, listen: boolean): Promise<void> {
+async function overlap(nodes: SimulatedGroup, steps: number, listen: boolean): Promise<void> {
   const { runtime } = nodes;
   await nodes.startMany(3);
   const host = await nodes.start('host', ['node-0'], { listen });
@@ -86,14 +86,14 @@ describe('Registrar', () => {
     ] as const)
       for (const seed of seeds)
         it(`applies the last call at ${where}, seed ${seed}`, () => {
-          const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 1, max: 40 } });
+          const nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 1, max: 40 } });
           return nodes.run(() => overlap(nodes, 2 + (seed % 6), listen));
         });
   });
 
   context('when an entity begins and ends while no other node is known', () => {
     it('leaves nothing to send', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       const id = idOf('thing');
       await nodes.run(async () => {
         const host = await nodes.start('host');
@@ -115,16 +115,15 @@ describe('Registrar', () => {
       [2, ', also when it ends twice'],
     ] as const)
       it(`is withdrawn as soon as there is one again${often}`, async () => {
-        const nodes = new SimulatedNodes(1);
+        const nodes = new SimulatedGroup(1);
         const id = idOf('thing');
         await nodes.run(async () => {
           await nodes.startMany(4);
           const host = await nodes.start('host', ['node-0']);
           await host.register({ id });
-          nodes.network.partition(
-            ['host'],
-            nodes.all.slice(0, 4).map(({ id }) => Buffer.from(id, 'base64').toString()),
-          );
+          nodes.cutOff('host', {
+            from: nodes.all.slice(0, 4).map(({ id }) => Buffer.from(id, 'base64').toString()),
+          });
           for (const { id } of nodes.all) await host.find(id, { fresh: true }).catch(() => undefined);
           await nodes.runtime.sleep(60_000);
           expect(host.routing.size).to.equal(0);
@@ -133,7 +132,7 @@ describe('Registrar', () => {
             await host.register({ id });
           }
           expect(await host.unregister(id)).to.equal(true);
-          nodes.network.heal();
+          nodes.heal();
           await nodes.runtime.sleep(120_000);
           expect(await nodes.get('node-1').find(id, { fresh: true })).to.equal(undefined);
         });
@@ -143,7 +142,7 @@ describe('Registrar', () => {
   context('when nodes have joined that are closer than some of the holders', () => {
     for (const count of [4, ids.length])
       it(`withdraws ${count} entities at all nodes that hold them`, async () => {
-        const nodes = new SimulatedNodes(1, { k: 4 });
+        const nodes = new SimulatedGroup(1, { k: 4 });
         await nodes.run(async () => {
           await nodes.startMany(8);
           await nodes.runtime.sleep(60_000);
@@ -166,7 +165,7 @@ describe('Registrar', () => {
       ['a node that nobody can dial', false],
     ] as const)
       it(`is found for as long as its host lives, and not much longer, at ${where}`, async () => {
-        const nodes = new SimulatedNodes(1);
+        const nodes = new SimulatedGroup(1);
         await nodes.run(async () => {
           await nodes.startMany(5);
           const host = await nodes.start('host', ['node-0'], { listen });
@@ -178,7 +177,7 @@ describe('Registrar', () => {
             await nodes.runtime.sleep(sleepMs);
             for (const node of others) expect((await node.find(id))?.data).to.equal(1);
           }
-          nodes.network.crash('host');
+          nodes.kill('host');
           await nodes.runtime.sleep(ttlMs + 5_000);
           for (const node of others) expect(await node.find(id)).to.equal(undefined);
           expect((await others[0]?.find(idOf('usual')))?.id).to.equal(idOf('usual'));
@@ -186,13 +185,13 @@ describe('Registrar', () => {
       });
 
     it('is announced in a sweep with others, each for its own time', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.startMany(5);
         const host = await nodes.start('host', ['node-0']);
         const all = ids.map((id, i) => host.register({ id }, i % 2 === 0 ? { ttlMs } : {}));
         await Promise.all(all);
-        nodes.network.crash('host');
+        nodes.kill('host');
         await nodes.runtime.sleep(ttlMs + 5_000);
         for (const [i, id] of ids.entries())
           expect((await nodes.get('node-2').find(id)) === undefined, id).to.equal(i % 2 === 0);
@@ -200,14 +199,14 @@ describe('Registrar', () => {
     });
 
     it('has the usual time again when it is registered without one', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.startMany(3);
         const host = nodes.get('node-0');
         const id = idOf('thing');
         await host.register({ id }, { ttlMs });
         await host.register({ id });
-        nodes.network.crash('node-0');
+        nodes.kill('node-0');
         await nodes.runtime.sleep(2 * ttlMs);
         expect((await nodes.get('node-2').find(id))?.id).to.equal(id);
       });
@@ -217,16 +216,16 @@ describe('Registrar', () => {
   context('when the node closes', () => {
     const id = idOf('thing');
     const closing = (
-      options: NodeOptions,
-      scenario: (nodes: SimulatedNodes, host: Disgover) => Promise<void>,
+      options: StartOptions,
+      scenario: (nodes: SimulatedGroup, host: Disgover) => Promise<void>,
     ) => {
-      const nodes = new SimulatedNodes(1, options);
+      const nodes = new SimulatedGroup(1, options);
       return nodes.run(async () => {
         await nodes.startMany(5);
         await scenario(nodes, nodes.get('node-4'));
       });
     };
-    const found = async (nodes: SimulatedNodes, id: string) =>
+    const found = async (nodes: SimulatedGroup, id: string) =>
       (await nodes.get('node-1').find(id, { fresh: true }))?.data;
 
     it('withdraws what it has registered, many in a sweep', () =>
@@ -290,7 +289,7 @@ describe('Registrar', () => {
     it('waits only briefly for nodes that do not answer', () =>
       closing({}, async (nodes, host) => {
         await host.register({ id });
-        for (const name of nodes.byName.keys()) if (name !== 'node-4') nodes.network.freeze(name);
+        for (const name of nodes.byName.keys()) if (name !== 'node-4') nodes.pause(name);
         const startMs = nodes.runtime.now();
         await Promise.all([host.close(), host.close()]);
         expect(nodes.runtime.now() - startMs).to.be.within(100, 1_600);
@@ -299,6 +298,7 @@ describe('Registrar', () => {
     it('withdraws nothing when it has crashed, and takes no time for it', () =>
       closing({}, async (nodes, host) => {
         await host.register({ id, data: 1 });
+        // Not `kill`, which would close the node itself.
         nodes.network.crash('node-4');
         const startMs = nodes.runtime.now();
         await host.close();

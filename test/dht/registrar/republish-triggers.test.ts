@@ -7,7 +7,7 @@ import { RepublishTriggers } from '../../../src/dht/registrar/republish-triggers
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 function triggersWith(tableSize: number, registrations = { size: 1 }) {
   const runtime = new VirtualRuntime();
@@ -79,7 +79,7 @@ describe('RepublishTriggers', () => {
 
 describe('a group whose nodes are restarted, one after the other', () => {
   it('finds at any time what the one host that is not restarted has registered', async () => {
-    const nodes = new SimulatedNodes(1, { k: 3 }, { latencyMs: 10 });
+    const nodes = new SimulatedGroup(1, { k: 3 }, { latencyMs: 10 });
     await nodes.run(async () => {
       await nodes.startMany(8);
       const ids = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => idOf(name));

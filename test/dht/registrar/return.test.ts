@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('a host that was cut off while its entities moved to another', () => {
   const ids = ['a', 'b', 'c', 'd'].map((name) => idOf(name));
 
-  async function moveWhileAway(check: (nodes: SimulatedNodes, displaced: string[]) => Promise<void>) {
-    const nodes = new SimulatedNodes(1, { k: 3 }, { latencyMs: 10 });
+  async function moveWhileAway(check: (nodes: SimulatedGroup, displaced: string[]) => Promise<void>) {
+    const nodes = new SimulatedGroup(1, { k: 3 }, { latencyMs: 10 });
     await nodes.run(async () => {
       await nodes.startMany(8);
       await nodes.runtime.sleep(10_000);
@@ -15,10 +15,10 @@ describe('a host that was cut off while its entities moved to another', () => {
       old.on('displaced', ({ own }) => displaced.push(own.id));
       for (const id of ids) await old.register({ id, data: 'old' });
       const others = [...nodes.byName.keys()].filter((name) => name !== 'node-5');
-      nodes.network.partition(['node-5'], others);
+      nodes.cutOff('node-5', { from: others });
       await Promise.all(ids.map((id) => home.register({ id, data: 'new' })));
       await nodes.runtime.sleep(30_000);
-      nodes.network.heal();
+      nodes.heal();
       await check(nodes, displaced);
     });
   }

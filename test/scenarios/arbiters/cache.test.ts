@@ -2,14 +2,15 @@
 
 import { expect } from 'chai';
 import { type Contact, type FindOptions, idOf } from '../../../src/index.js';
-import { amongOwners, type OwnerNodes } from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, hostRange } from '../../support/owner-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 const name = 'cart-0';
 const priorityOf = (contact?: Contact) => Number(contact?.data ?? 0);
 const arbiter = (a: Contact | undefined, b: Contact) => (a && priorityOf(a) > priorityOf(b) ? a : b);
 
 interface Scene {
-  readonly nodes: OwnerNodes;
+  readonly nodes: SimulatedGroup;
   readonly primary: string;
   readonly standby: string;
   read(options?: FindOptions): Promise<unknown>;
@@ -22,13 +23,13 @@ const withPrimaryCutOff = (
 ) =>
   amongOwners(
     async (nodes) => {
-      const [primary, reader, standby, ...others] = nodes.byDistance().reverse() as [string, string, string];
+      const [primary, reader, standby, ...others] = byDistance(nodes).reverse() as [string, string, string];
       if (call === 'register') await nodes.get(standby).register({ name, data: 1 });
       const [host, contact] = [nodes.get(primary), { name, data: 9 }];
       await (call === 'claim' ? host.claim(contact) : host.register(contact));
       const read = async (options?: FindOptions) => (await nodes.get(reader).find({ name }, options))?.data;
       expect(await read()).to.equal(9);
-      nodes.network.partition([primary], [standby, ...others]);
+      nodes.cutOff(primary, { from: [standby, ...others] });
       await scenario({ nodes, primary, standby, read });
     },
     { count: 12, arbiter },
@@ -68,7 +69,7 @@ describe('a cached contact that the arbiter prefers to the result of the holders
   it('returns to the cache if its host confirms it late', () =>
     withPrimaryCutOff(async ({ nodes, primary, read }) => {
       await nodes.runtime.sleep(1_000);
-      const resume = nodes.network.startProcess(primary).pause();
+      const resume = nodes.pause(primary);
       expect(await read({ fresh: true })).to.equal(1);
       resume();
       await nodes.runtime.sleep(100);
@@ -86,7 +87,7 @@ describe('a cached contact that the arbiter prefers to the result of the holders
 
 describe('a reader of a primary and a standby that keep updating their contacts', () => {
   /** The priorities that the reader sees within a minute, without repetitions. */
-  async function changesSeen(nodes: OwnerNodes, writers: readonly number[], read: () => unknown) {
+  async function changesSeen(nodes: SimulatedGroup, writers: readonly number[], read: () => unknown) {
     const [seen, updates]: [unknown[], unknown[]] = [[], []];
     for (let turn = 0; turn < 120; turn++) {
       for (const data of turn % 3 === 0 ? writers : [])
@@ -100,7 +101,7 @@ describe('a reader of a primary and a standby that keep updating their contacts'
   }
 
   /** The primary is node-2, and the standby is node-1. */
-  const withBoth = (count: number, scenario: (nodes: OwnerNodes) => Promise<void>) =>
+  const withBoth = (count: number, scenario: (nodes: SimulatedGroup) => Promise<void>) =>
     amongOwners(
       async (nodes) => {
         for (const data of [1, 2]) await nodes.get(`node-${data}`).register({ name, data });
@@ -115,7 +116,7 @@ describe('a reader of a primary and a standby that keep updating their contacts'
         withBoth(count, async (nodes) => {
           const read = async (options?: FindOptions) =>
             (await nodes.get(reader).find({ name }, options))?.data;
-          const resume = nodes.network.startProcess('node-2').pause();
+          const resume = nodes.pause('node-2');
           expect(await read({ fresh: true })).to.equal(1);
           const seen = await changesSeen(nodes, [1], read);
           resume();
@@ -131,7 +132,7 @@ describe('a reader of a primary and a standby that keep updating their contacts'
           for await (const contact of nodes.get('node-3').watch({ name })) watched = contact?.data;
         })();
         await nodes.runtime.sleep(1_000);
-        nodes.network.partition(['node-2'], ['node-0', 'node-1', 'node-3', ...nodes.range(5, count)]);
+        nodes.cutOff('node-2', { from: ['node-0', 'node-1', 'node-3', ...hostRange(5, count)] });
         expect(await changesSeen(nodes, [1, 2], () => watched)).to.deep.equal([2]);
       }));
   }

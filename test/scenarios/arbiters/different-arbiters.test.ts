@@ -5,11 +5,11 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 /** What the nodes warn of, by name. The first starts alone, the others through it. */
-async function warningsOf(options: Readonly<Record<string, NodeOptions & { listen?: boolean }>>) {
-  const nodes = new SimulatedNodes(3);
+async function warningsOf(options: Readonly<Record<string, StartOptions & { listen?: boolean }>>) {
+  const nodes = new SimulatedGroup(3);
   const warned: Record<string, string[]> = {};
   await nodes.run(async () => {
     for (const [name, own] of Object.entries(options)) {
@@ -54,7 +54,7 @@ describe('nodes with different arbiters', () => {
   });
 
   it('do not warn of the same arbiter, or of a peer that cannot be dialled', async () => {
-    const own: NodeOptions = { arbiter: (_, candidate) => candidate };
+    const own: StartOptions = { arbiter: (_, candidate) => candidate };
     expect(await warningsOf({ a: own, b: { ...own, arbiterName: 'latest' } })).to.deep.equal({
       a: [],
       b: [],

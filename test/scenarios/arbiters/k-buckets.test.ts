@@ -5,21 +5,20 @@ import { gSet } from '../../../arbiters/g-set.js';
 import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import type { Contact } from '../../../src/index.js';
 import { amongOwners, withKey } from '../../support/owner-nodes.js';
-import type { NodeOptions } from '../../support/simulated-nodes.js';
+import type { StartOptions } from '../../support/simulated-group.js';
 
 const unionOf = (a: Contact, b: Contact) => [...new Set([a.data, b.data].flat())].sort();
-const merging = (merge: (a: Contact, b: Contact) => Contact): NodeOptions => ({
+const merging = (merge: (a: Contact, b: Contact) => Contact): StartOptions => ({
   arbiter: (a, b) => (a?.data && b.data ? merge(a, b) : b),
 });
 
 /** A node crashes and restarts with each `data` in turn. Its peers must then have `expected`, soon and much later. */
-function expectInTables(options: NodeOptions, runs: readonly unknown[], expected: unknown) {
+function expectInTables(options: StartOptions, runs: readonly unknown[], expected: unknown) {
   return amongOwners(
     async (nodes) => {
       const peers = nodes.all;
       for (const data of runs) {
         if (nodes.byName.has('restarted')) nodes.kill('restarted');
-        nodes.network.restart('restarted');
         await nodes.start('restarted', ['node-0'], { ...withKey(1), data });
         await nodes.runtime.sleep(200_000);
       }
@@ -60,7 +59,7 @@ describe('the k-buckets, after a node has restarted with other data,', () => {
     it(`unite the sets of gSet, and have the new value "${after}" beside them`, () =>
       expectInTables(gSet({ path: 'tags' }), runs, { tags: { old: true, new: true }, zone: after }));
 
-    const picking: Record<string, NodeOptions> = {
+    const picking: Record<string, StartOptions> = {
       'the default arbiter': {},
       lastWriteWins: lastWriteWins(),
       'a set with leases': gSet({ path: 'tags', leases: true }),

@@ -4,14 +4,14 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Contact } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const MINUTE = 60_000;
 const id = idOf('thing');
 
 /** What `ask` finds each minute, for `minutes`. */
 async function eachMinute(
-  nodes: SimulatedNodes,
+  nodes: SimulatedGroup,
   minutes: number,
   ask: () => Promise<unknown>,
 ): Promise<unknown[]> {
@@ -23,8 +23,8 @@ async function eachMinute(
   return seen;
 }
 
-/** As `SimulatedNodes.run`, for longer than an hour. */
-async function run(nodes: SimulatedNodes, scenario: () => Promise<void>): Promise<void> {
+/** As `SimulatedGroup.run`, for longer than an hour. */
+async function run(nodes: SimulatedGroup, scenario: () => Promise<void>): Promise<void> {
   try {
     await nodes.runtime.run(scenario, { maxMs: 24 * 60 * MINUTE });
   } finally {
@@ -34,7 +34,7 @@ async function run(nodes: SimulatedNodes, scenario: () => Promise<void>): Promis
 
 describe('the current contact at a host that has seen contacts of other hosts', () => {
   it('stays the whole set for hours, and never shrinks to its own part', async () => {
-    const nodes = new SimulatedNodes(1, gSet({ path: 'workers' }));
+    const nodes = new SimulatedGroup(1, gSet({ path: 'workers' }));
     await run(nodes, async () => {
       await nodes.startMany(5);
       for (const name of ['node-0', 'node-1', 'node-2'])
@@ -48,7 +48,7 @@ describe('the current contact at a host that has seen contacts of other hosts', 
   });
 
   it('is the newer contact while that host lives, and its own an hour after that host crashes', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     await run(nodes, async () => {
       await nodes.startMany(5);
       // Two that gave way: neither may keep the dead one alive by telling the other of it.
@@ -57,7 +57,7 @@ describe('the current contact at a host that has seen contacts of other hosts', 
       await nodes.get('node-1').register({ id, data: 'new', vectorClock: 2 });
       const found = async () => (await nodes.get('node-0').find(id))?.data;
       expect([...new Set(await eachMinute(nodes, 130, found))]).to.deep.equal(['new']);
-      nodes.network.crash('node-1');
+      nodes.kill('node-1');
       await nodes.runtime.sleep(61 * MINUTE);
       expect([...new Set(await eachMinute(nodes, 60, found))]).to.deep.equal(['old']);
     });

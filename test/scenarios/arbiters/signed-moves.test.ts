@@ -7,14 +7,14 @@ import { Identity } from '../../../src/base/identity/identity.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Disgover } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const YEAR = 365 * 24 * 3_600_000;
 const id = idOf('actor');
 const owner = new Identity(new Uint8Array(32).fill(9));
 
 /** Signs with the owner's key; the clock of the process is wrong by `aheadMs`. */
-function ofOwner(aheadMs = 0): NodeOptions {
+function ofOwner(aheadMs = 0): StartOptions {
   const rules = signed({ identity: owner });
   return {
     ...rules,
@@ -24,17 +24,17 @@ function ofOwner(aheadMs = 0): NodeOptions {
 }
 
 /** `others`: nodes that host nothing. */
-async function start(nodes: SimulatedNodes, others: number): Promise<void> {
+async function start(nodes: SimulatedGroup, others: number): Promise<void> {
   for (let i = 0; i < others; i++) await startNode(nodes, `other-${i}`, signed());
 }
 
-function startNode(nodes: SimulatedNodes, name: string, options: NodeOptions): Promise<Disgover> {
+function startNode(nodes: SimulatedGroup, name: string, options: StartOptions): Promise<Disgover> {
   const identity = new Identity(nodes.runtime.randomBytes(32));
   const seeds = nodes.byName.size === 0 ? [] : ['other-0'];
   return nodes.start(name, seeds, { id: identity.id, identity, ...options });
 }
 
-async function everybodyFinds(nodes: SimulatedNodes, data: unknown): Promise<void> {
+async function everybodyFinds(nodes: SimulatedGroup, data: unknown): Promise<void> {
   for (const [name, node] of nodes.byName) {
     if (name === 'crashed') continue;
     expect((await node.find(id, { fresh: true }))?.data, name).to.deep.equal(data);
@@ -42,7 +42,7 @@ async function everybodyFinds(nodes: SimulatedNodes, data: unknown): Promise<voi
 }
 
 describe('a new registration of a name that belongs to another key', () => {
-  async function ownerAndLatecomer(nodes: SimulatedNodes, waitMs: number) {
+  async function ownerAndLatecomer(nodes: SimulatedGroup, waitMs: number) {
     await start(nodes, 4);
     const host = nodes.get('other-0');
     await host.register({ id, data: 'owner' }, { ttlMs: 60_000 });
@@ -56,7 +56,7 @@ describe('a new registration of a name that belongs to another key', () => {
   for (const [when, waitMs] of Object.entries({ 'before it has heard': 0, 'after it has heard': 10_000 })) {
     it(`does not reach nodes that join later, if a node makes it ${when} of the owner`, async () => {
       for (const seed of [1, 2, 3]) {
-        const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 2, max: 30 } });
+        const nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 2, max: 30 } });
         await nodes.run(async () => {
           await ownerAndLatecomer(nodes, waitMs);
           for (let i = 0; i < 3; i++) {
@@ -69,7 +69,7 @@ describe('a new registration of a name that belongs to another key', () => {
     });
 
     it(`does not take over when the owner withdraws, if a node makes it ${when} of the owner`, async () => {
-      const nodes = new SimulatedNodes(1, {}, { latencyMs: { min: 2, max: 30 } });
+      const nodes = new SimulatedGroup(1, {}, { latencyMs: { min: 2, max: 30 } });
       await nodes.run(async () => {
         const host = await ownerAndLatecomer(nodes, waitMs);
         await host.unregister(id);
@@ -81,7 +81,7 @@ describe('a new registration of a name that belongs to another key', () => {
   }
 
   it('takes a round trip each time that a listener of `displaced` repeats it', async () => {
-    const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });
+    const nodes = new SimulatedGroup(1, {}, { latencyMs: 10 });
     await nodes.run(async () => {
       await ownerAndLatecomer(nodes, 0);
       const latecomer = nodes.get('latecomer');
@@ -100,7 +100,7 @@ describe('a new registration of a name that belongs to another key', () => {
     ['does not get it after `unregister`', (node) => node.unregister(id), undefined],
   ] as [string, (node: Disgover) => unknown, unknown][])
     it(title, async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         const host = await ownerAndLatecomer(nodes, 0);
         await act(nodes.get('latecomer'));
@@ -113,7 +113,7 @@ describe('a new registration of a name that belongs to another key', () => {
 
 describe('a signed contact', () => {
   it('moves right after a burst of updates has pushed its `seq` ahead of the clock', async () => {
-    const nodes = new SimulatedNodes(1, { replicas: 3 }, { latencyMs: 5 });
+    const nodes = new SimulatedGroup(1, { replicas: 3 }, { latencyMs: 5 });
     await nodes.run(async () => {
       await start(nodes, 8);
       const hosts = [await startNode(nodes, 'left', ofOwner()), await startNode(nodes, 'right', ofOwner())];
@@ -129,7 +129,7 @@ describe('a signed contact', () => {
 
   for (const [clocks, aheadMs] of Object.entries({ 'are right': 0, 'differ by a year': YEAR })) {
     it(`follows its entity between live nodes of one owner whose clocks ${clocks}`, async () => {
-      const nodes = new SimulatedNodes(31);
+      const nodes = new SimulatedGroup(31);
       await nodes.run(async () => {
         await start(nodes, 3);
         const hosts = [
@@ -147,7 +147,7 @@ describe('a signed contact', () => {
   }
 
   it('follows its entity to processes of its owner that have not heard of the versions before', async () => {
-    const nodes = new SimulatedNodes(33);
+    const nodes = new SimulatedGroup(33);
     await nodes.run(async () => {
       await start(nodes, 3);
       // Fewer versions from process to process, so that the clock of the last is the lowest.
@@ -166,12 +166,12 @@ describe('a signed contact', () => {
     'after its contact has expired': 2 * limits.registrationMs,
   })) {
     it(`is replaced by its owner ${when}, when the owner's clock was a year ahead before`, async () => {
-      const nodes = new SimulatedNodes(32);
+      const nodes = new SimulatedGroup(32);
       await nodes.run(
         async () => {
           await start(nodes, 3);
           await (await startNode(nodes, 'crashed', ofOwner(YEAR))).register({ id, data: 'before' });
-          nodes.network.crash('crashed');
+          nodes.kill('crashed');
           await nodes.runtime.sleep(ms);
           const next = await startNode(nodes, 'next', ofOwner());
           expect(await next.register({ id, data: 'after' })).to.include({ data: 'after' });

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Contact, Disgover } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const ENTITY = idOf('entity');
@@ -29,7 +29,7 @@ describe('an id registered with clocks 1 and 2 at two nodes', () => {
   for (const count of [2, 5, MANY]) {
     for (const [when, inOrder] of Object.entries(orders)) {
       it(`is found with clock 2 by each of ${count} nodes when ${when}`, async () => {
-        const nodes = new SimulatedNodes(6, { k: K }, { latencyMs: { min: 5, max: 50 } });
+        const nodes = new SimulatedGroup(6, { k: K }, { latencyMs: { min: 5, max: 50 } });
         const found: (readonly [string, unknown, unknown])[] = [];
         let newerAt: Contact['transport'];
         await nodes.run(async () => {
@@ -59,7 +59,7 @@ describe('an id registered with clocks 1 and 2 at two nodes', () => {
   // comes by another way, would not reach them.
   for (const seed of [1, 2, 3, 4, 5]) {
     it(`is found with clock 2 by each of ${MANY} nodes after random delays, seed ${seed}`, async () => {
-      const nodes = new SimulatedNodes(seed, { k: K }, { latencyMs: { min: 1, max: 100 } });
+      const nodes = new SimulatedGroup(seed, { k: K }, { latencyMs: { min: 1, max: 100 } });
       const outdated: string[] = [];
       await nodes.run(async () => {
         await nodes.startMany(MANY);

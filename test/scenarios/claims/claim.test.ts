@@ -4,9 +4,9 @@ import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import { signed } from '../../../arbiters/signed.js';
 import { joinCluster } from '../../../src/cluster/index.js';
 import { type Contact, type Disgover, Identity } from '../../../src/index.js';
-import { ActorNodes, OWNER_FAULTS } from '../../support/actor-nodes.js';
 import { expectCode } from '../../support/expect-code.js';
-import type { NodeOptions } from '../../support/simulated-nodes.js';
+import { fail, OWNER_FAULTS } from '../../support/owner-faults.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const name = 'cart-42';
@@ -15,8 +15,8 @@ const byData = {
 };
 const owner = new Identity(new Uint8Array(32).fill(7));
 
-function world(options: NodeOptions, scenario: (nodes: ActorNodes) => Promise<void>, count = 24) {
-  const nodes = new ActorNodes(1, { replicas: 5, ...options });
+function world(options: StartOptions, scenario: (nodes: SimulatedGroup) => Promise<void>, count = 24) {
+  const nodes = new SimulatedGroup(1, { replicas: 5, ...options });
   return nodes.run(async () => {
     await nodes.startMany(count);
     await nodes.runtime.sleep(40_000);
@@ -35,7 +35,7 @@ async function race(hosts: readonly Disgover[], id = name) {
   return winners[0]?.contact;
 }
 
-async function found(nodes: ActorNodes) {
+async function found(nodes: SimulatedGroup) {
   const all = await Promise.all(nodes.all.map((node) => node.find({ name })));
   return [...new Set(all.map((contact) => contact?.data))];
 }
@@ -97,19 +97,20 @@ describe('claim', () => {
       expect(second.contact.data).to.equal(1);
     }));
 
-  for (const [arbiter, options] of Object.entries({
-    'the vector clock': {},
-    'last write wins': lastWriteWins(),
-    'signed contacts': signed({ identity: owner }),
+  // Each test needs its own `signed`, which remembers the versions that it has seen.
+  for (const [arbiter, optionsOf] of Object.entries({
+    'the vector clock': () => ({}),
+    'last write wins': () => lastWriteWins(),
+    'signed contacts': () => signed({ identity: owner }),
   }))
-    for (const fault of 'arbiter' in options ? (['frozen'] as const) : OWNER_FAULTS)
+    for (const fault of 'arbiter' in optionsOf() ? (['paused', 'cut off'] as const) : OWNER_FAULTS)
       it(`takes the id of an owner that is ${fault} after 5 to 10 s, with ${arbiter}`, () =>
         world(
-          { ...options, replicas: 20 },
+          { ...optionsOf(), replicas: 20 },
           async (nodes) => {
             const [old, next] = nodes.some(2) as [Disgover, Disgover];
             const { lost } = await old.claim({ name, data: 'old' });
-            const heal = nodes.fail(old, fault);
+            const heal = fail(nodes, old, fault);
             const startedAt = nodes.runtime.now();
             const result = await next.claim({ name, data: 'next' });
             expect(nodes.runtime.now() - startedAt).to.be.within(5_000, 10_000);
@@ -129,18 +130,19 @@ describe('claim', () => {
     world(byData, async (nodes) => {
       const [old, next] = nodes.some(2) as [Disgover, Disgover];
       await old.claim({ name, data: 'z' });
-      nodes.fail(old, 'killed');
+      nodes.kill(old);
       expect((await next.claim({ name, data: 'a' })).isMine).to.equal(true);
       expect(await found(nodes)).to.deep.equal(['a']);
     }));
 
-  it('loses to an owner that answers again after 4 s', () =>
-    world({}, async (nodes) => {
-      const [old, next] = nodes.some(2) as [Disgover, Disgover];
-      await old.claim({ name, data: 'old' });
-      nodes.runtime.setTimer(4_000, nodes.fail(old, 'frozen'));
-      expect((await next.claim({ name, data: 'next' })).contact.data).to.equal('old');
-    }));
+  for (const fault of ['paused', 'cut off'] as const)
+    it(`loses to an owner that is ${fault} for 4 s`, () =>
+      world({}, async (nodes) => {
+        const [old, next] = nodes.some(2) as [Disgover, Disgover];
+        await old.claim({ name, data: 'old' });
+        nodes.runtime.setTimer(4_000, fail(nodes, old, fault));
+        expect((await next.claim({ name, data: 'next' })).contact.data).to.equal('old');
+      }));
 
   it('wins at once after the owner has unregistered, whose signal aborts', () =>
     world({}, async (nodes) => {
@@ -164,7 +166,7 @@ describe('claim', () => {
   it('keeps one of the two owners of a partition within 30 s of its end', () =>
     world({}, async (nodes) => {
       const names = [...nodes.byName.keys()];
-      const heal = nodes.network.partition(names.slice(0, 12), names.slice(12));
+      const heal = nodes.cutOff(names.slice(0, 12), { from: names.slice(12) });
       await nodes.runtime.sleep(120_000);
       const claim = (host: string) => nodes.get(host).claim({ name, data: host }, { timeoutMs: 90_000 });
       const results = await Promise.all(['node-3', 'node-20'].map(claim));
@@ -180,7 +182,7 @@ describe('claim', () => {
   it('rejects at a node that has just been cut off', () =>
     world({}, async (nodes) => {
       const host = nodes.any();
-      const heal = nodes.fail(host, 'cut off');
+      const heal = fail(nodes, host, 'cut off');
       await expectCode(host.claim({ name }), 'ERR_CLAIM_UNDECIDED');
       expect(sizeOf(host, 'registrations')).to.equal(0);
       heal();
@@ -208,7 +210,7 @@ describe('claim', () => {
       );
       await old.claim({ name, data: 'old' });
       expect((await stranger.claim({ name, data: 'stolen' })).isMine).to.equal(false);
-      nodes.fail(old, 'killed');
+      nodes.kill(old);
       await expectCode(stranger.claim({ name, data: 'stolen' }), 'ERR_ID_KEY_MISMATCH');
       expect(await found(nodes)).not.to.include('stolen');
     }));
@@ -255,9 +257,9 @@ describe('claim', () => {
       const relays = [contact.transport].flat().map((address) => address?.via);
       const next = nodes.all.find(({ id }) => !relays.includes(id)) as Disgover;
       const hung = nodes.all.filter(({ id }) => relays.slice(0, 2).includes(id));
-      const thaws = hung.map((relay) => nodes.fail(relay, 'frozen'));
+      const resumes = hung.map((relay) => fail(nodes, relay, 'paused'));
       const { isMine } = await next.claim({ name });
-      for (const thaw of thaws) thaw();
+      for (const resume of resumes) resume();
       expect([hung.length, isMine]).to.deep.equal([2, false]);
     }));
 
@@ -268,7 +270,7 @@ describe('claim', () => {
         const old = await nodes.start('old', ['node-0'], { listen: false });
         const next = await nodes.start('next', ['node-0'], { listen: false });
         const first = await old.claim({ name, data: 'z' });
-        const heal = nodes.fail(old, 'cut off');
+        const heal = fail(nodes, old, 'cut off');
         const second = await next.claim({ name, data: 'a' });
         await nodes.runtime.sleep(20_000);
         heal();
@@ -286,7 +288,7 @@ describe('claim', () => {
       const wanted = host.claim({ name, data: 'wanted' });
       stop.abort();
       expect([await aborted, (await wanted).contact.data]).to.deep.equal([undefined, 'wanted']);
-      nodes.fail(host, 'killed');
+      nodes.kill(host);
       const claimWithin = (timeoutMs: number) =>
         next.claim({ name }, { timeoutMs }).catch(({ code }) => code);
       const [early, late, soonest] = await Promise.all([2_000, 20_000, 1_000].map(claimWithin));
@@ -350,7 +352,7 @@ describe('claim', () => {
         const [kept, ...owned] = await Promise.all(
           [{ name: 'kept' }, ...names].map((given) => old.claim(given)),
         );
-        nodes.runtime.setTimer(12_000, nodes.fail(old, 'cut off'));
+        nodes.runtime.setTimer(12_000, fail(nodes, old, 'cut off'));
         const patient = next.claim({ name: 'kept' }, { deadAfterMs: 60_000 });
         const taken = await Promise.all(names.map((given) => next.claim(given)));
         await nodes.runtime.sleep(35_000);

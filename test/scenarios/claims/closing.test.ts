@@ -4,7 +4,15 @@ import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { overheard } from '../../support/overheard.js';
-import { amongOwners, areMine, namesOf } from '../../support/owner-nodes.js';
+import {
+  amongOwners,
+  areMine,
+  claimAll,
+  claimAt,
+  hostRange,
+  namesOf,
+  ownersSeenBy,
+} from '../../support/owner-nodes.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const names = namesOf(100);
@@ -12,24 +20,24 @@ const names = namesOf(100);
 describe('nodes that close', () => {
   it('leave each living actor with its owner, although all its holders close together', () =>
     amongOwners(async (nodes) => {
-      await nodes.claimAll('node-0', names);
-      const closed = Promise.all(nodes.range(4, 24).map((host) => nodes.take(host).close()));
+      await claimAll(nodes, 'node-0', names);
+      const closed = Promise.all(hostRange(4, 24).map((host) => nodes.take(host).close()));
       await nodes.runtime.sleep(10);
-      const meanwhile = nodes.claimAll('node-1', names);
+      const meanwhile = claimAll(nodes, 'node-1', names);
       await closed;
       expect(areMine(await meanwhile)).to.deep.equal([false]);
-      expect(await nodes.ownersSeenBy('node-2', names)).to.deep.equal(['node-0']);
-      expect(areMine(await nodes.claimAll('node-3', names))).to.deep.equal([false]);
+      expect(await ownersSeenBy(nodes, 'node-2', names)).to.deep.equal(['node-0']);
+      expect(areMine(await claimAll(nodes, 'node-3', names))).to.deep.equal([false]);
     }));
 
   it('pass on the copies of an owner that is paused meanwhile', () =>
     amongOwners(async (nodes) => {
-      await nodes.claimAll('node-0', names);
-      const resume = nodes.network.startProcess('node-0').pause();
-      for (const hosts of [nodes.range(14, 24), nodes.range(4, 14)])
+      await claimAll(nodes, 'node-0', names);
+      const resume = nodes.pause('node-0');
+      for (const hosts of [hostRange(14, 24), hostRange(4, 14)])
         await Promise.all(hosts.map((host) => nodes.take(host).close()));
-      const claims = nodes.claimAll('node-1', names);
-      const seen = nodes.ownersSeenBy('node-2', names);
+      const claims = claimAll(nodes, 'node-1', names);
+      const seen = ownersSeenBy(nodes, 'node-2', names);
       await nodes.runtime.sleep(2_000);
       resume();
       expect(await seen).not.to.include(undefined);
@@ -38,11 +46,11 @@ describe('nodes that close', () => {
 
   it('make no find miss that has begun before they closed', () =>
     amongOwners(async (nodes) => {
-      await nodes.claimAll('node-0', names);
-      const resume = nodes.network.startProcess('node-0').pause();
-      const seen = nodes.ownersSeenBy('node-1', names);
+      await claimAll(nodes, 'node-0', names);
+      const resume = nodes.pause('node-0');
+      const seen = ownersSeenBy(nodes, 'node-1', names);
       await nodes.runtime.sleep(200);
-      await Promise.all(nodes.range(10, 24).map((host) => nodes.take(host).close()));
+      await Promise.all(hostRange(10, 24).map((host) => nodes.take(host).close()));
       await nodes.runtime.sleep(1_000);
       resume();
       expect(await seen).not.to.include(undefined);
@@ -51,12 +59,12 @@ describe('nodes that close', () => {
   it('free all their names with a few requests', () =>
     amongOwners(async (nodes) => {
       const many = namesOf(3_000);
-      await nodes.claimAll('node-1', many);
+      await claimAll(nodes, 'node-1', many);
       const sentBytes = nodes.network.counts.bytes;
       await nodes.take('node-1').close();
       expect(nodes.network.counts.bytes - sentBytes).to.be.below(60 * many.length);
       expect(nodes.all.map((node) => sizeOf(node, 'held'))).to.deep.equal(nodes.all.map(() => 0));
-      const claims = nodes.claimAll('node-2', names);
+      const claims = claimAll(nodes, 'node-2', names);
       expect(await nodes.msOf(claims)).to.be.below(200);
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
@@ -73,12 +81,12 @@ describe('nodes that close', () => {
           },
         );
         await nodes.start('holder', ['node-0'], { transport });
-        await nodes.start('young');
-        await nodes.claim('young');
+        await nodes.start('young', ['node-0']);
+        await claimAt(nodes, 'young');
         await nodes.runtime.sleep(100);
         // An unresponsive neighbour keeps the host closing for a while.
-        nodes.network.freeze('node-0');
-        const found = nodes.ownersSeenBy('holder');
+        nodes.pause('node-0');
+        const found = ownersSeenBy(nodes, 'holder');
         await nodes.take('young').close();
         await found;
         expect(confirmations).to.deep.equal([[undefined, false]]);
@@ -88,16 +96,16 @@ describe('nodes that close', () => {
 
   it('wait for all silent nodes together for 1.5 s', () =>
     amongOwners(async (nodes) => {
-      await nodes.claimAll('node-0', names);
-      await nodes.claimAll('node-1', ['order-1']);
-      nodes.cutOff(...nodes.range(6, 24));
+      await claimAll(nodes, 'node-0', names);
+      await claimAll(nodes, 'node-1', ['order-1']);
+      nodes.cutOff(hostRange(6, 24));
       expect(await nodes.msOf(nodes.take('node-1').close())).to.be.within(1_500, 1_650);
     }));
 
   it('end after `timeoutMs`, and at once with 0', () =>
     amongOwners(async (nodes) => {
-      await nodes.claimAll('node-0', names);
-      nodes.cutOff(...nodes.range(6, 24));
+      await claimAll(nodes, 'node-0', names);
+      nodes.cutOff(hostRange(6, 24));
       expect(await nodes.msOf(nodes.take('node-0').close({ timeoutMs: 300 }))).to.be.within(300, 350);
       expect(await nodes.msOf(nodes.take('node-1').close({ timeoutMs: 0 }))).to.be.at.most(50);
     }));
@@ -105,7 +113,7 @@ describe('nodes that close', () => {
   it('resolve a `close` that a listener of `lost` calls meanwhile', () =>
     amongOwners(
       async (nodes) => {
-        const { lost } = await nodes.claim('node-1');
+        const { lost } = await claimAt(nodes, 'node-1');
         const node = nodes.take('node-1');
         const inner = new Promise((resolve) => lost.addEventListener('abort', () => resolve(node.close())));
         await node.close();
@@ -118,7 +126,7 @@ describe('nodes that close', () => {
     amongOwners(
       async (nodes) => {
         await expectCode(nodes.get('node-0').close({ timeoutMs: -1 }), 'ERR_BAD_DURATION');
-        expect((await nodes.claim('node-0')).isMine).to.equal(true);
+        expect((await claimAt(nodes, 'node-0')).isMine).to.equal(true);
       },
       { count: 3 },
     ));
@@ -126,11 +134,11 @@ describe('nodes that close', () => {
   it('leave the last node with `expect: 1` a group of its own', () =>
     amongOwners(
       async (nodes) => {
-        await nodes.claim('node-0');
+        await claimAt(nodes, 'node-0');
         await nodes.take('node-0').close();
         await nodes.runtime.sleep(100);
-        expect(await nodes.ownersSeenBy('node-1')).to.deep.equal([undefined]);
-        expect((await nodes.claim('node-1')).isMine).to.equal(true);
+        expect(await ownersSeenBy(nodes, 'node-1')).to.deep.equal([undefined]);
+        expect((await claimAt(nodes, 'node-1')).isMine).to.equal(true);
       },
       { count: 2, expect: 1 },
     ));
@@ -140,12 +148,12 @@ describe('a host that has released its names and closed', () => {
   it('leaves no copy at former holders, which would delay claims once the group has shrunk again', () =>
     amongOwners(
       async (nodes) => {
-        const owned = await nodes.claimAll('node-1', names);
-        await Promise.all(nodes.range(4, 20).map((host) => nodes.start(host)));
+        const owned = await claimAll(nodes, 'node-1', names);
+        await Promise.all(hostRange(4, 20).map((host) => nodes.start(host, ['node-0'])));
         await nodes.runtime.sleep(12_000);
         await Promise.all(owned.map(({ release }) => release()));
-        for (const host of ['node-1', ...nodes.range(4, 20)]) await nodes.take(host).close();
-        expect(await nodes.msOf(nodes.claimAll('node-2', names))).to.be.below(1_000);
+        for (const host of ['node-1', ...hostRange(4, 20)]) await nodes.take(host).close();
+        expect(await nodes.msOf(claimAll(nodes, 'node-2', names))).to.be.below(1_000);
       },
       { count: 4 },
     ));

@@ -6,7 +6,14 @@ import { closestOf } from '../../../src/base/id/closest-list.js';
 import { keyOfId } from '../../../src/base/id/key.js';
 import { idOf } from '../../../src/index.js';
 import { keyOfName } from '../../support/ids.js';
-import { amongOwners, areMine } from '../../support/owner-nodes.js';
+import {
+  amongOwners,
+  areMine,
+  behindNat,
+  byDistance,
+  claimAt,
+  ownersSeenBy,
+} from '../../support/owner-nodes.js';
 import { sizeOf } from '../../support/size-of.js';
 import { backlogged } from '../../support/unattested.js';
 
@@ -22,9 +29,9 @@ describe('a copy that is under way', () => {
   it('is not denied by holders that are still verifying the address of its host', () =>
     amongOwners(
       async (nodes) => {
-        const host = nodes.byDistance().at(-1) as string;
+        const host = byDistance(nodes).at(-1) as string;
         const slow = await nodes.start('slow', [host], {
-          transport: backlogged(nodes.behindNat('slow'), () => true),
+          transport: backlogged(behindNat(nodes, 'slow'), () => true),
         });
         slow.register({ name, data: 'slow' }).catch(() => {});
         await nodes.runtime.sleep(500);
@@ -37,10 +44,10 @@ describe('a copy that is under way', () => {
   it('is passed on to a new holder that its host cannot reach', () =>
     amongOwners(
       async (nodes) => {
-        const host = nodes.byDistance().at(-1) as string;
+        const host = byDistance(nodes).at(-1) as string;
         const newcomers = hostsNearName(3);
-        nodes.network.partition([host], newcomers);
-        for (const newcomer of newcomers) await nodes.start(newcomer, nodes.byDistance().slice(0, 1));
+        nodes.cutOff(host, { from: newcomers });
+        for (const newcomer of newcomers) await nodes.start(newcomer, byDistance(nodes).slice(0, 1));
         await nodes.runtime.sleep(5_000);
         await nodes.get(host).register({ name, data: host });
         await nodes.runtime.sleep(500);
@@ -54,9 +61,9 @@ describe('a copy that is under way', () => {
     it(`is fetched by newcomers whose faster seeds and neighbours are all joining, with k = ${k}`, () =>
       amongOwners(
         async (nodes) => {
-          await nodes.claim('node-1');
+          await claimAt(nodes, 'node-1');
           const newcomers = hostsNearName(12);
-          const seeds = [...newcomers.slice(-2), nodes.byDistance().at(-1) as string];
+          const seeds = [...newcomers.slice(-2), byDistance(nodes).at(-1) as string];
           nodes.network.latencyMs = (_, from, to) =>
             newcomers.includes(from) === newcomers.includes(to) ? 2 : 200;
           const claims = newcomers.map(async (newcomer) => {
@@ -64,8 +71,8 @@ describe('a copy that is under way', () => {
               newcomer,
               seeds.filter((seed) => seed !== newcomer),
             );
-            expect(await nodes.ownersSeenBy(newcomer)).not.to.include(undefined);
-            return nodes.claim(newcomer);
+            expect(await ownersSeenBy(nodes, newcomer)).not.to.include(undefined);
+            return claimAt(nodes, newcomer);
           });
           expect(areMine(await Promise.all(claims))).to.deep.equal([false]);
         },

@@ -1,7 +1,7 @@
 // @slow
 
 import { expect } from 'chai';
-import { amongOwners, withKey } from '../../support/owner-nodes.js';
+import { amongOwners, claimAll, claimAt, withKey } from '../../support/owner-nodes.js';
 import { sized } from '../../support/size.js';
 
 const lease = { leaseMs: 5_000 };
@@ -21,18 +21,17 @@ describe('a host in a crash loop', () => {
               // It keeps its key in every other run.
               const start = () => nodes.start('host', ['node-0'], withKey(i % 2 === 0 ? key++ : 1));
               await start();
-              await nodes.claim('host', lease);
+              await claimAt(nodes, 'host', lease);
               nodes.kill('host');
               let tookMs: number | undefined;
-              const claim = nodes.claim('node-1');
+              const claim = claimAt(nodes, 'node-1');
               void nodes.msOf(claim.catch(() => {})).then((ms) => (tookMs = ms));
               for (let ms = 0; ms < 30_000 && tookMs === undefined; ms += downMs + upMs) {
                 await nodes.runtime.sleep(downMs);
-                nodes.network.restart('host');
                 await start();
                 if (ownsOtherId) {
-                  await nodes.claimAll('host', ['leader'], lease);
-                  nodes.claimAll('node-1', ['leader']).catch(() => {});
+                  await claimAll(nodes, 'host', ['leader'], lease);
+                  claimAll(nodes, 'node-1', ['leader']).catch(() => {});
                 }
                 await nodes.runtime.sleep(upMs);
                 nodes.kill('host');

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { ClaimResult, Disgover } from '../../../src/index.js';
-import { amongOwners } from '../../support/owner-nodes.js';
+import { amongOwners, claimAt, ownersSeenBy } from '../../support/owner-nodes.js';
 
 describe('an owner that another host displaces', () => {
   const name = 'cart-0';
@@ -16,7 +16,7 @@ describe('an owner that another host displaces', () => {
       amongOwners(
         async (nodes) => {
           const owner = nodes.get('node-1');
-          const claim = await nodes.claim('node-1');
+          const claim = await claimAt(nodes, 'node-1');
           let again: Promise<unknown> | undefined;
           listen(owner, claim, () => {
             again ??= owner.register({ name, data: 'again' });
@@ -24,9 +24,9 @@ describe('an owner that another host displaces', () => {
           await nodes.get('node-2').register({ name, data: 'node-2' });
           await nodes.runtime.sleep(10_000);
           expect(await again).to.include({ data: 'again' });
-          expect(await nodes.ownersSeenBy('node-3')).to.deep.equal(['again']);
+          expect(await ownersSeenBy(nodes, 'node-3')).to.deep.equal(['again']);
           await nodes.runtime.sleep(60_000);
-          expect(await nodes.ownersSeenBy('node-4')).to.deep.equal(['again']);
+          expect(await ownersSeenBy(nodes, 'node-4')).to.deep.equal(['again']);
         },
         { count: 8 },
       ));

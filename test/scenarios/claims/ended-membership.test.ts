@@ -7,15 +7,19 @@ import {
   amongOwners,
   areLost,
   areMine,
+  claimAll,
+  claimAt,
+  hostRange,
   namesOf,
-  type OwnerNodes,
+  ownersSeenBy,
   withKey,
 } from '../../support/owner-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 const names = namesOf(20);
-const start = (nodes: OwnerNodes, host: string) => nodes.start(host, ['node-0'], withKey(3));
+const start = (nodes: SimulatedGroup, host: string) => nodes.start(host, ['node-0'], withKey(3));
 
-const amongMembers = (scenario: (nodes: OwnerNodes, owner: Cluster) => Promise<void>) => () =>
+const amongMembers = (scenario: (nodes: SimulatedGroup, owner: Cluster) => Promise<void>) => () =>
   amongOwners(
     async (nodes) => {
       await Promise.all(nodes.all.map((node) => joinCluster(node)));
@@ -30,11 +34,11 @@ describe('an owner whose membership ends', () => {
   it(
     'keeps its names if it has only left the cluster',
     amongMembers(async (nodes, owner) => {
-      const owned = await nodes.claimAll('owner', names);
+      const owned = await claimAll(nodes, 'owner', names);
       await owner.leave();
       await nodes.runtime.sleep(1_000);
-      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal(['owner']);
-      expect([areMine(await nodes.claimAll('node-2', names)), areLost(owned)]).to.deep.equal([
+      expect(await ownersSeenBy(nodes, 'node-1', names)).to.deep.equal(['owner']);
+      expect([areMine(await claimAll(nodes, 'node-2', names)), areLost(owned)]).to.deep.equal([
         [false],
         [false],
       ]);
@@ -44,19 +48,19 @@ describe('an owner whose membership ends', () => {
   it(
     'has its whole lease if it is cut off, and a process with its key takes its place',
     amongMembers(async (nodes) => {
-      const owned = await nodes.claim('owner', { leaseMs: 15_000 });
-      nodes.network.partition(['owner'], [...nodes.range(0, 5), 'successor']);
+      const owned = await claimAt(nodes, 'owner', { leaseMs: 15_000 });
+      nodes.cutOff('owner', { from: [...hostRange(0, 5), 'successor'] });
       await joinCluster(await start(nodes, 'successor'));
       await nodes.runtime.sleep(3_000);
-      expect([(await nodes.claim('node-1')).isMine, owned.stillOwns()]).to.deep.equal([true, false]);
+      expect([(await claimAt(nodes, 'node-1')).isMine, owned.stillOwns()]).to.deep.equal([true, false]);
     }),
   );
 
   it(
     'gives up if all members refuse its connections, although its cluster declares them dead',
     amongMembers(async (nodes) => {
-      const owned = await nodes.claim('owner', { leaseMs: 15_000 });
-      for (const member of nodes.range(0, 5)) nodes.kill(member);
+      const owned = await claimAt(nodes, 'owner', { leaseMs: 15_000 });
+      for (const member of hostRange(0, 5)) nodes.kill(member);
       await nodes.runtime.sleep(15_000);
       expect(owned.stillOwns()).to.equal(false);
     }),
@@ -67,12 +71,11 @@ describe('an owner whose membership ends', () => {
     amongMembers(async (nodes) => {
       nodes.kill('owner');
       await nodes.runtime.sleep(100);
-      nodes.network.restart('owner');
       await start(nodes, 'owner');
-      await nodes.claimAll('owner', names);
+      await claimAll(nodes, 'owner', names);
       await nodes.runtime.sleep(20_000);
-      for (const member of nodes.range(0, 5))
-        expect(await nodes.ownersSeenBy(member, names)).to.deep.equal(['owner']);
+      for (const member of hostRange(0, 5))
+        expect(await ownersSeenBy(nodes, member, names)).to.deep.equal(['owner']);
     }),
   );
 });

@@ -3,7 +3,15 @@
 import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, areMine, namesOf } from '../../support/owner-nodes.js';
+import {
+  amongOwners,
+  areMine,
+  behindNat,
+  claimAll,
+  claimAt,
+  namesOf,
+  ownersSeenBy,
+} from '../../support/owner-nodes.js';
 import { backlogged } from '../../support/unattested.js';
 
 const [name] = namesOf(1) as [string];
@@ -15,7 +23,7 @@ describe('a claimant that is cut off during its claim', () => {
         async (nodes) => {
           const claims: ClaimResult[] = [];
           const claim = (host: string, wait: boolean) =>
-            nodes.claim(host, { leaseMs: 20_000, wait }).then(
+            claimAt(nodes, host, { leaseMs: 20_000, wait }).then(
               (result) => {
                 claims.push(result);
                 return claims.filter(({ stillOwns }) => stillOwns()).length;
@@ -38,14 +46,14 @@ describe('a claimant whose address the holders have yet to verify', () => {
       amongOwners(
         async (nodes) => {
           const until = nodes.runtime.now() + forMs;
-          const transport = backlogged(nodes.behindNat('busy'), () => nodes.runtime.now() < until);
+          const transport = backlogged(behindNat(nodes, 'busy'), () => nodes.runtime.now() < until);
           await nodes.start('busy', ['node-0'], { transport });
-          const claim = await nodes.claim('busy').catch(({ code }) => code);
+          const claim = await claimAt(nodes, 'busy').catch(({ code }) => code);
           if (forMs > 15_000)
             return void expect(claim).to.be.oneOf(['ERR_DIAL_FAILED', 'ERR_CLAIM_UNDECIDED']);
           expect(claim.isMine).to.equal(true);
           expect(nodes.runtime.now()).to.be.above(until);
-          expect(await nodes.ownersSeenBy('node-1')).to.deep.equal(['busy']);
+          expect(await ownersSeenBy(nodes, 'node-1')).to.deep.equal(['busy']);
         },
         { hasNat: true },
       ));
@@ -53,9 +61,9 @@ describe('a claimant whose address the holders have yet to verify', () => {
   it('wins over links that are so slow that no holder waits for its dial-back', () =>
     amongOwners(
       async (nodes) => {
-        await nodes.start('far');
+        await nodes.start('far', ['node-0']);
         nodes.network.latencyMs = 150;
-        const claims = nodes.claimAll('far', namesOf(10));
+        const claims = claimAll(nodes, 'far', namesOf(10));
         expect(await nodes.msOf(claims)).to.be.below(4_000);
         expect(areMine(await claims)).to.deep.equal([true]);
       },
@@ -70,10 +78,10 @@ describe('a claimant that only dials, and is paused during its claim', () => {
         async (nodes) => {
           await nodes.start('client', ['node-0'], { listen: false });
           await nodes.runtime.sleep(11_000);
-          const first = nodes.claim('client').catch(() => undefined);
+          const first = claimAt(nodes, 'client').catch(() => undefined);
           await nodes.runtime.sleep(afterMs);
-          nodes.runtime.setTimer(12_000, nodes.network.startProcess('client').pause());
-          const second = await nodes.claim('node-2');
+          nodes.runtime.setTimer(12_000, nodes.pause('client'));
+          const second = await claimAt(nodes, 'node-2');
           await first;
           await nodes.runtime.sleep(15_000);
           expect(second.stillOwns()).to.equal(true);
@@ -88,15 +96,15 @@ describe('a claim of a name that its node has registered', () => {
       amongOwners(
         async (nodes) => {
           await nodes.get('node-1').register({ name, data: 'node-1' });
-          const heal = nodes.cutOff(...side);
+          const heal = nodes.cutOff(side);
           await nodes.runtime.sleep(5_000);
           await expectCode(
-            nodes.claim('node-1', { leaseMs: 5_000, timeoutMs: 8_000 }),
+            claimAt(nodes, 'node-1', { leaseMs: 5_000, timeoutMs: 8_000 }),
             'ERR_CLAIM_UNDECIDED',
           );
           heal();
           await nodes.runtime.sleep(30_000);
-          expect(await nodes.ownersSeenBy('node-2')).to.deep.equal(['node-1']);
+          expect(await ownersSeenBy(nodes, 'node-2')).to.deep.equal(['node-1']);
         },
         { count: 8 },
       ));
@@ -105,10 +113,10 @@ describe('a claim of a name that its node has registered', () => {
     amongOwners(
       async (nodes) => {
         for (const host of ['node-1', 'node-2']) await nodes.get(host).register({ name, data: host });
-        const owner = await nodes.claim('node-2', { leaseMs: 15_000 });
+        const owner = await claimAt(nodes, 'node-2', { leaseMs: 15_000 });
         await nodes.runtime.sleep(20_000);
         nodes.cutOff('node-2');
-        expect([(await nodes.claim('node-1')).isMine, owner.stillOwns()]).to.deep.equal([true, false]);
+        expect([(await claimAt(nodes, 'node-1')).isMine, owner.stillOwns()]).to.deep.equal([true, false]);
       },
       { count: 8 },
     ));

@@ -6,32 +6,34 @@ import {
   amongOwners,
   areLost,
   areMine,
+  claimAll,
   namesOf,
-  type OwnerNodes,
+  ownersSeenBy,
   withKey,
 } from '../../support/owner-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const names = namesOf(30);
 const others = names.map((name) => `other ${name}`);
 const identity = new Identity(new Uint8Array(32).fill(3));
-const start = (nodes: OwnerNodes, host: string) => nodes.start(host, ['node-0'], withKey(3));
+const start = (nodes: SimulatedGroup, host: string) => nodes.start(host, ['node-0'], withKey(3));
 
 describe('two processes with one key', () => {
   it('are two hosts while both answer', () =>
     amongOwners(async (nodes) => {
       await start(nodes, 'old');
-      await nodes.claimAll('old', names);
+      await claimAll(nodes, 'old', names);
       await start(nodes, 'new');
-      expect(areMine(await nodes.claimAll('new', names))).to.deep.equal([false]);
-      const owned = await nodes.claimAll('new', others);
-      expect(areMine(await nodes.claimAll('old', others))).to.deep.equal([false]);
+      expect(areMine(await claimAll(nodes, 'new', names))).to.deep.equal([false]);
+      const owned = await claimAll(nodes, 'new', others);
+      expect(areMine(await claimAll(nodes, 'old', others))).to.deep.equal([false]);
 
       await nodes.take('old').close();
       await nodes.runtime.sleep(60_000);
       expect([areMine(owned), areLost(owned)]).to.deep.equal([[true], [false]]);
-      expect(await nodes.ownersSeenBy('node-1', others)).to.deep.equal(['new']);
-      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal([undefined]);
+      expect(await ownersSeenBy(nodes, 'node-1', others)).to.deep.equal(['new']);
+      expect(await ownersSeenBy(nodes, 'node-1', names)).to.deep.equal([undefined]);
     }));
 
   // The arbiter gives the entry to one of the two, by their addresses.
@@ -63,7 +65,7 @@ describe('two processes with one key', () => {
           await nodes.runtime.sleep(35_000);
           await start(nodes, second);
           await nodes.runtime.sleep(1_000);
-          await nodes.claimAll('node-0', names);
+          await claimAll(nodes, 'node-0', names);
           await nodes.take(first).close();
           await nodes.runtime.sleep(500);
           expect(sizeOf(nodes.get(second), 'held')).to.equal(names.length);
@@ -84,11 +86,11 @@ describe('two processes with one key', () => {
         await nodes.take('node-0').close();
         await startAll('green', (place) => `blue-${(place % 5) + 1}`);
         await nodes.runtime.sleep(1_000);
-        await nodes.claimAll('green-1', names, { leaseMs: 5_000 });
+        await claimAll(nodes, 'green-1', names, { leaseMs: 5_000 });
         await Promise.all(places.map((place) => nodes.take(`blue-${place}`).close()));
         await nodes.runtime.sleep(1_000);
         expect(nodes.all.map(({ routing }) => routing.size)).to.deep.equal([4, 4, 4, 4, 4]);
-        expect(areMine(await nodes.claimAll('green-2', names))).to.deep.equal([false]);
+        expect(areMine(await claimAll(nodes, 'green-2', names))).to.deep.equal([false]);
       },
       { count: 1 },
     ));
@@ -105,7 +107,7 @@ describe('two processes with one key', () => {
         return values;
       });
       await nodes.runtime.sleep(5_000);
-      await nodes.claimAll('node-1', names);
+      await claimAll(nodes, 'node-1', names);
       await nodes.runtime.sleep(5_000);
       expect(seen.map((values) => [...new Set(values.values())])).to.deep.equal([['node-1'], ['node-1']]);
     }));
@@ -113,18 +115,20 @@ describe('two processes with one key', () => {
   it('have one winner in each race', () =>
     amongOwners(async (nodes) => {
       await Promise.all([start(nodes, 'old'), start(nodes, 'new')]);
-      const [ofOld, ofNew] = await Promise.all([nodes.claimAll('old', names), nodes.claimAll('new', names)]);
+      const [ofOld, ofNew] = await Promise.all([
+        claimAll(nodes, 'old', names),
+        claimAll(nodes, 'new', names),
+      ]);
       expect(ofOld.map(({ isMine }) => !isMine)).to.deep.equal(ofNew.map(({ isMine }) => isMine));
     }));
 
   it('do not wait for each other if the second has the address of the first', () =>
     amongOwners(async (nodes) => {
       await start(nodes, 'host');
-      await nodes.claimAll('host', names);
+      await claimAll(nodes, 'host', names);
       nodes.kill('host');
-      nodes.network.restart('host');
       await start(nodes, 'host');
-      const claims = nodes.claimAll('host', names);
+      const claims = claimAll(nodes, 'host', names);
       expect(await nodes.msOf(claims)).to.be.below(1_000);
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
@@ -134,11 +138,10 @@ describe('two processes with one key', () => {
       amongOwners(
         async (nodes) => {
           await start(nodes, 'host');
-          await nodes.claimAll('host', names);
+          await claimAll(nodes, 'host', names);
           nodes.kill('host');
-          nodes.network.restart('host');
-          await nodes.start('host');
-          const claims = nodes.claimAll('host', names);
+          await nodes.start('host', ['node-0']);
+          const claims = claimAll(nodes, 'host', names);
           expect(await nodes.msOf(claims)).to.be.below(2_000);
           expect(areMine(await claims)).to.deep.equal([true]);
         },
@@ -148,12 +151,12 @@ describe('two processes with one key', () => {
   it('are two hosts if only one of them listens', () =>
     amongOwners(async (nodes) => {
       await nodes.start('old', ['node-0'], { id: undefined, identity, listen: false } as never);
-      await nodes.claimAll('old', names);
+      await claimAll(nodes, 'old', names);
       await start(nodes, 'new');
-      expect(areMine(await nodes.claimAll('new', names))).to.deep.equal([false]);
-      await nodes.claimAll('new', others);
+      expect(areMine(await claimAll(nodes, 'new', names))).to.deep.equal([false]);
+      await claimAll(nodes, 'new', others);
       await nodes.take('new').close();
-      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal(['old']);
+      expect(await ownersSeenBy(nodes, 'node-1', names)).to.deep.equal(['old']);
     }));
 
   it('each keep their own copy of a name, so that the first counts again when the second unregisters', () =>
@@ -162,19 +165,18 @@ describe('two processes with one key', () => {
         const node = await start(nodes, host);
         for (const name of names) await node.register({ name, data: host });
       }
-      expect(await nodes.ownersSeenBy('old', names)).to.deep.equal(['new']);
+      expect(await ownersSeenBy(nodes, 'old', names)).to.deep.equal(['new']);
       for (const name of names) await nodes.get('new').unregister({ name });
-      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal(['old']);
+      expect(await ownersSeenBy(nodes, 'node-1', names)).to.deep.equal(['old']);
     }));
 
   it("do not use up a claim's deadline if the second starts just before the first counts as dead", () =>
     amongOwners(async (nodes) => {
       await start(nodes, 'host');
-      await nodes.claimAll('host', names);
+      await claimAll(nodes, 'host', names);
       nodes.kill('host');
-      const claims = nodes.claimAll('node-1', names);
+      const claims = claimAll(nodes, 'node-1', names);
       await nodes.runtime.sleep(4_900);
-      nodes.network.restart('host');
       await start(nodes, 'host');
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
@@ -182,20 +184,19 @@ describe('two processes with one key', () => {
   it('do not block the ids of the first by crashing again and again at its address', () =>
     amongOwners(async (nodes) => {
       await start(nodes, 'host');
-      await nodes.claimAll('host', names, { leaseMs: 5_000 });
+      await claimAll(nodes, 'host', names, { leaseMs: 5_000 });
       const won: boolean[] = [];
-      const waiting = nodes
-        .claimAll('node-1', names, { wait: true })
-        .then((all) => won.push(...areMine(all)));
+      const waiting = claimAll(nodes, 'node-1', names, { wait: true }).then((all) =>
+        won.push(...areMine(all)),
+      );
       for (let crashes = 0; crashes < 4; crashes++) {
         nodes.kill('host');
         await nodes.runtime.sleep(500);
-        nodes.network.restart('host');
         await start(nodes, 'host');
         await nodes.runtime.sleep(5_000);
       }
       expect(won).to.deep.equal([true]);
       await waiting;
-      expect(await nodes.ownersSeenBy('node-2', names)).to.deep.equal(['node-1']);
+      expect(await ownersSeenBy(nodes, 'node-2', names)).to.deep.equal(['node-1']);
     }));
 });

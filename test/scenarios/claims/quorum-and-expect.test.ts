@@ -6,19 +6,20 @@ import { DisgoverError } from '../../../src/base/errors.js';
 import type { ClaimResult, Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, OwnerNodes } from '../../support/owner-nodes.js';
+import { amongOwners, claimAt, hostRange, ownersSeenBy } from '../../support/owner-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const LEASE = { leaseMs: 5_000 };
 const quiet = { debug() {}, info() {}, warn() {}, error() {} };
-const codesAt = (nodes: OwnerNodes, host: string) =>
+const codesAt = (nodes: SimulatedGroup, host: string) =>
   nodes
     .get(host)
     .snapshot()
     .warnings.map(({ code }) => code);
 
 /** Lets the host wait for the name. The result tells whether the earlier owner still ran when it won. */
-function standBy(nodes: OwnerNodes, host: string, owner: ClaimResult, name = 'cart-0') {
+function standBy(nodes: SimulatedGroup, host: string, owner: ClaimResult, name = 'cart-0') {
   const outcome: { claim?: ClaimResult; hasOverlapped?: boolean } = {};
   nodes
     .get(host)
@@ -35,16 +36,16 @@ describe('a link that stays broken', () => {
     it(`does not shrink the group of an owner${isStandbyActive ? '' : ', even if the other node is idle'}`, () =>
       amongOwners(
         async (nodes) => {
-          const owner = await nodes.claim('node-0', LEASE);
+          const owner = await claimAt(nodes, 'node-0', LEASE);
           const early = isStandbyActive ? standBy(nodes, 'node-2', owner) : undefined;
-          nodes.network.partition(['node-0'], ['node-2']);
+          nodes.cutOff('node-0', { from: ['node-2'] });
           await nodes
             .get('node-0')
             .ping(nodes.get('node-2').contact)
             .catch(() => {});
           await nodes.runtime.sleep(90_000);
           expect(owner.stillOwns()).to.equal(true);
-          nodes.network.partition(['node-0'], ['node-1']);
+          nodes.cutOff('node-0', { from: ['node-1'] });
           const standby = early ?? standBy(nodes, 'node-2', owner);
           await nodes.runtime.sleep(15_000);
           expect(standby.hasOverlapped).to.equal(false);
@@ -55,10 +56,10 @@ describe('a link that stays broken', () => {
   it('does not keep a dead node counted', () =>
     amongOwners(
       async (nodes) => {
-        nodes.cutOff('node-2', 'node-3');
-        for (const host of ['node-0', 'node-1']) await nodes.ownersSeenBy(host);
+        nodes.cutOff(['node-2', 'node-3']);
+        for (const host of ['node-0', 'node-1']) await ownersSeenBy(nodes, host);
         await nodes.runtime.sleep(35_000);
-        expect((await nodes.claim('node-0', LEASE)).isMine).to.equal(true);
+        expect((await claimAt(nodes, 'node-0', LEASE)).isMine).to.equal(true);
       },
       { count: 4 },
     ));
@@ -66,7 +67,7 @@ describe('a link that stays broken', () => {
 
 describe('`expect`', () => {
   const hosts = ['a', 'b', 'c', 'd', 'e'];
-  const startAll = (nodes: OwnerNodes, some: readonly string[]) =>
+  const startAll = (nodes: SimulatedGroup, some: readonly string[]) =>
     Promise.all(
       some.map((host) =>
         nodes.start(
@@ -77,19 +78,19 @@ describe('`expect`', () => {
     );
 
   it('lets only the larger part of a starting group claim', () => {
-    const nodes = new OwnerNodes(1, { expect: 5 });
+    const nodes = new SimulatedGroup(1, { expect: 5 });
     return nodes.run(async () => {
       await Promise.all([startAll(nodes, hosts.slice(0, 2)), startAll(nodes, hosts.slice(2))]);
-      expect((await nodes.claim('c')).isMine).to.equal(true);
-      await expectCode(nodes.claim('a', { timeoutMs: 10_000 }), 'ERR_CLAIM_UNDECIDED');
+      expect((await claimAt(nodes, 'c')).isMine).to.equal(true);
+      await expectCode(claimAt(nodes, 'a', { timeoutMs: 10_000 }), 'ERR_CLAIM_UNDECIDED');
     });
   });
 
   it('holds a group that has become smaller back for 30 s, and a newcomer to it not at all', () => {
-    const nodes = new OwnerNodes(1, { expect: 8 });
+    const nodes = new SimulatedGroup(1, { expect: 8 });
     return nodes.run(async () => {
       await startAll(nodes, ['a', 'b']);
-      expect(await nodes.msOf(nodes.claim('a', { wait: true }))).to.be.within(25_000, 32_000);
+      expect(await nodes.msOf(claimAt(nodes, 'a', { wait: true }))).to.be.within(25_000, 32_000);
       await nodes.start('c', ['a']);
       expect(await nodes.msOf(nodes.get('c').claim({ name: 'other' }))).to.be.below(1_000);
     });
@@ -98,9 +99,9 @@ describe('`expect`', () => {
 
 describe('`quorum`', () => {
   /** The smaller side must give up, and must not win a free name. The larger side goes on. */
-  async function expectOneSide(nodes: OwnerNodes, forMs: number) {
+  async function expectOneSide(nodes: SimulatedGroup, forMs: number) {
     const [smaller, kept] = await Promise.all([
-      nodes.claim('node-0', LEASE),
+      claimAt(nodes, 'node-0', LEASE),
       nodes.get('node-4').claim({ name: 'kept' }, LEASE),
     ]);
     return async () => {
@@ -116,7 +117,7 @@ describe('`quorum`', () => {
     amongOwners(
       async (nodes) => {
         const check = await expectOneSide(nodes, 300_000);
-        nodes.cutOff('node-0', 'node-1');
+        nodes.cutOff(['node-0', 'node-1']);
         await check();
       },
       { count: 5, quorum: 3 },
@@ -125,10 +126,10 @@ describe('`quorum`', () => {
   it('keeps one owner when the only node that reaches both sides restarts', () =>
     amongOwners(
       async (nodes) => {
-        nodes.network.partition(nodes.range(0, 2), nodes.range(3, 5));
-        const owner = await nodes.claim('node-0', LEASE);
+        nodes.cutOff(hostRange(0, 2), { from: hostRange(3, 5) });
+        const owner = await claimAt(nodes, 'node-0', LEASE);
         await nodes.runtime.sleep(12_000);
-        const standbys = nodes.range(3, 5).map((host) => standBy(nodes, host, owner));
+        const standbys = hostRange(3, 5).map((host) => standBy(nodes, host, owner));
         await nodes.runtime.sleep(8_000);
         await nodes.take('node-2').close();
         await nodes.start('node-2', ['node-3', 'node-4', 'node-1']);
@@ -139,7 +140,7 @@ describe('`quorum`', () => {
     ));
 
   it('keeps one owner behind a firewall that rejects connections', () => {
-    const nodes = new OwnerNodes(1, { quorum: 3 });
+    const nodes = new SimulatedGroup(1, { quorum: 3 });
     const isInside = (host: string) => host === 'node-0' || host === 'node-1';
     let isSplit = false;
     const firewalled = (host: string): Transport => {
@@ -155,12 +156,12 @@ describe('`quorum`', () => {
       };
     };
     return nodes.run(async () => {
-      for (const host of nodes.range(0, 5))
+      for (const host of hostRange(0, 5))
         await nodes.start(host, ['node-0'], { transport: firewalled(host) });
       await nodes.runtime.sleep(20_000);
       const check = await expectOneSide(nodes, 60_000);
       isSplit = true;
-      nodes.cutOff('node-0', 'node-1');
+      nodes.cutOff(['node-0', 'node-1']);
       await check();
     });
   });
@@ -168,12 +169,12 @@ describe('`quorum`', () => {
   it('keeps one owner when a third of 60 nodes is cut off', () =>
     amongOwners(
       async (nodes) => {
-        const [zone, rest] = [nodes.range(40, 60), nodes.range(0, 40)];
+        const [zone, rest] = [hostRange(40, 60), hostRange(0, 40)];
         const owning = zone.slice(0, sized(6, 20));
         const owners = await Promise.all(
           owning.map((host) => nodes.get(host).claim({ name: `of ${host}` }, LEASE)),
         );
-        nodes.cutOff(...zone);
+        nodes.cutOff(zone);
         const standbys = owning.map((host, i) =>
           standBy(nodes, rest[i] as string, owners[i] as ClaimResult, `of ${host}`),
         );
@@ -195,5 +196,5 @@ describe('`quorum`', () => {
     ));
 
   it('is refused if the routing table cannot serve it', () =>
-    expectCode(new OwnerNodes(1).start('a', [], { quorum: 41 }), 'ERR_BAD_OPTION'));
+    expectCode(new SimulatedGroup(1).start('a', [], { quorum: 41 }), 'ERR_BAD_OPTION'));
 });

@@ -4,21 +4,19 @@ import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { Identity } from '../../../src/index.js';
 import { namesOf } from '../../support/owner-nodes.js';
-import { SimulatedNodes, type StartOptions } from '../../support/simulated-nodes.js';
-import { SimulatedProcess } from '../../support/simulated-process.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'cart-1';
 const keyOfNames = new Identity(new Uint8Array(32).fill(7));
 
 /** Twelve nodes that sign with one key. The clock of `node-1` is 2 s ahead. */
-function inSignedGroup(scenario: (nodes: SimulatedNodes) => Promise<void>): Promise<void> {
-  const nodes = new SimulatedNodes(1, { replicas: 3 });
+function inSignedGroup(scenario: (nodes: SimulatedGroup) => Promise<void>): Promise<void> {
+  const nodes = new SimulatedGroup(1, { replicas: 3 });
+  nodes.clockOffsets.set('node-1', 2_000);
   return nodes.run(async () => {
     for (let i = 0; i < 12; i++) {
-      const runtime = new SimulatedProcess(nodes.runtime, () => (i === 1 ? 2_000 : 0));
       const options = {
         id: undefined,
-        runtime,
         ...signed({ identity: keyOfNames }),
       } as never as StartOptions;
       await nodes.start(`node-${i}`, i === 0 ? [] : ['node-0'], options);
@@ -32,10 +30,9 @@ describe('a claim of a signed name', () => {
   it('is not hidden by a late update of the owner that it has taken over', () =>
     inSignedGroup(async (nodes) => {
       const former = await nodes.get('node-2').claim({ name, data: 'former' });
-      const heal = nodes.network.partition(
-        ['node-2'],
-        [...nodes.byName.keys()].filter((host) => host !== 'node-2'),
-      );
+      const heal = nodes.cutOff('node-2', {
+        from: [...nodes.byName.keys()].filter((host) => host !== 'node-2'),
+      });
       const successor = await nodes.get('node-3').claim({ name, data: 'successor' });
       await nodes.runtime.sleep(3_000);
       heal();
@@ -83,7 +80,7 @@ describe('a claim of a signed name', () => {
         ...signed({ identity: keyOfNames }),
       } as never as StartOptions;
       const first = await (await nodes.start('page', ['node-0'], options)).claim({ name });
-      const heal = nodes.network.partition(['page'], [...nodes.byName.keys()].slice(0, -1));
+      const heal = nodes.cutOff('page', { from: [...nodes.byName.keys()].slice(0, -1) });
       await (await nodes.get('node-2').claim({ name })).release();
       await nodes.runtime.sleep(10_000);
       heal();
@@ -94,7 +91,7 @@ describe('a claim of a signed name', () => {
   it('does not make its loser refuse the winner, although the clock of the loser is ahead', () =>
     inSignedGroup(async (nodes) => {
       await nodes.get('node-2').claim({ name });
-      nodes.network.crash('node-2');
+      nodes.kill('node-2');
       const winner = nodes.get('node-3').claim({ name, data: 'winner' });
       await nodes.runtime.sleep(1);
       const claims = await Promise.all([winner, nodes.get('node-1').claim({ name, data: 'ahead' })]);

@@ -1,33 +1,43 @@
 // @slow
 
 import { expect } from 'chai';
-import { amongOwners, areMine, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
+import {
+  amongOwners,
+  areMine,
+  byDistance,
+  claimAll,
+  claimAt,
+  hostRange,
+  namesOf,
+  ownersSeenBy,
+} from '../../support/owner-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 const names = namesOf(60);
 
 /** The names that the host wins. */
-async function wonBy(nodes: OwnerNodes, host: string): Promise<string[]> {
-  const results = await Promise.allSettled(names.map((name) => nodes.claimAll(host, [name])));
+async function wonBy(nodes: SimulatedGroup, host: string): Promise<string[]> {
+  const results = await Promise.allSettled(names.map((name) => claimAll(nodes, host, [name])));
   return names.filter((_, i) => results[i]?.status === 'fulfilled' && results[i].value[0]?.isMine);
 }
 
 describe('silent holders', () => {
   it('block no name on the larger side, if one holder answers', () =>
     amongOwners(async (nodes) => {
-      nodes.cutOff('node-3', 'node-4');
-      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal([undefined]);
-      expect(areMine(await nodes.claimAll('node-2', names))).to.deep.equal([true]);
+      nodes.cutOff(['node-3', 'node-4']);
+      expect(await ownersSeenBy(nodes, 'node-1', names)).to.deep.equal([undefined]);
+      expect(areMine(await claimAll(nodes, 'node-2', names))).to.deep.equal([true]);
     }));
 
   it('are replaced in an idle group, so that failures a minute apart do not add up', () =>
     amongOwners(async (nodes) => {
-      await nodes.claim('node-1');
+      await claimAt(nodes, 'node-1');
       const holds = (host: string) =>
         nodes
           .get(host)
           .snapshot()
           .collections.some(({ name, size }) => name === 'held' && size > 0);
-      const others = ['node-0', ...nodes.range(2, 24)];
+      const others = ['node-0', ...hostRange(2, 24)];
       const holders = others.filter(holds);
       expect(holders).to.have.length(3);
       for (const holder of holders) {
@@ -35,13 +45,13 @@ describe('silent holders', () => {
         await nodes.runtime.sleep(60_000);
       }
       const rival = others.find((host) => !holds(host)) as string;
-      expect(await nodes.claim(rival)).to.include({ isMine: false });
+      expect(await claimAt(nodes, rival)).to.include({ isMine: false });
     }));
 
   it('let only one side of a partition win each name', () =>
     amongOwners(
       async (nodes) => {
-        nodes.cutOff(...nodes.range(0, 8));
+        nodes.cutOff(hostRange(0, 8));
         const [few, most] = await Promise.all([wonBy(nodes, 'node-1'), wonBy(nodes, 'node-12')]);
         expect(few.filter((name) => most.includes(name))).to.deep.equal([]);
         // The smaller side needs all three holders.
@@ -57,7 +67,7 @@ describe('silent holders', () => {
         async (nodes) => {
           const heal = nodes.cutOff('node-1');
           const duringCut = wonBy(nodes, 'node-1');
-          const owned = nodes.claimAll('node-2', names);
+          const owned = claimAll(nodes, 'node-2', names);
           await nodes.runtime.sleep(cutMs);
           heal();
           const mine = new Set((await owned).flatMap(({ isMine, contact }) => (isMine ? contact.name : [])));
@@ -69,7 +79,7 @@ describe('silent holders', () => {
   it('count for 30 s, and the rest is then a group of its own', () =>
     amongOwners(
       async (nodes) => {
-        nodes.cutOff('node-0', 'node-1');
+        nodes.cutOff(['node-0', 'node-1']);
         expect(await wonBy(nodes, 'node-1')).to.deep.equal([]);
         await nodes.runtime.sleep(30_000);
         expect(await wonBy(nodes, 'node-1')).to.deep.equal(names);
@@ -79,7 +89,7 @@ describe('silent holders', () => {
 
   it('do not count if they refuse connections', () =>
     amongOwners(async (nodes) => {
-      for (const host of nodes.range(4, 24)) nodes.kill(host);
+      for (const host of hostRange(4, 24)) nodes.kill(host);
       expect(await wonBy(nodes, 'node-1')).to.deep.equal(names);
     }));
 });
@@ -88,26 +98,26 @@ describe('the copies of a name', () => {
   for (const cutMs of [2_000, 8_000, 25_000])
     it(`reach the next holders, if these were cut off for ${cutMs} ms while the former ones closed`, () =>
       amongOwners(async (nodes) => {
-        const hosts = nodes.byDistance();
+        const hosts = byDistance(nodes);
         const [rival, owner] = hosts.slice(-2) as [string, string];
-        await nodes.claim(owner);
-        nodes.runtime.setTimer(cutMs, nodes.cutOff(...hosts.slice(3, 6)));
+        await claimAt(nodes, owner);
+        nodes.runtime.setTimer(cutMs, nodes.cutOff(hosts.slice(3, 6)));
         await Promise.all(hosts.slice(0, 3).map((host) => nodes.take(host).close()));
         await nodes.runtime.sleep(cutMs + 7_000);
-        expect(await nodes.ownersSeenBy(rival)).to.deep.equal([owner]);
-        expect(await nodes.claim(rival)).to.include({ isMine: false });
+        expect(await ownersSeenBy(nodes, rival)).to.deep.equal([owner]);
+        expect(await claimAt(nodes, rival)).to.include({ isMine: false });
       }));
 
   it('outlast one crash after the other while their owner is paused within its lease', () =>
     amongOwners(async (nodes) => {
-      const hosts = nodes.byDistance();
+      const hosts = byDistance(nodes);
       const [rival, owner] = hosts.slice(-2) as [string, string];
-      await nodes.claim(owner, { leaseMs: 60_000 });
-      nodes.runtime.setTimer(40_000, nodes.network.startProcess(owner).pause());
+      await claimAt(nodes, owner, { leaseMs: 60_000 });
+      nodes.runtime.setTimer(40_000, nodes.pause(owner));
       for (const holder of hosts.slice(0, 5)) {
         nodes.kill(holder);
         await nodes.runtime.sleep(6_000);
       }
-      expect(await nodes.claim(rival)).to.include({ isMine: false });
+      expect(await claimAt(nodes, rival)).to.include({ isMine: false });
     }));
 });

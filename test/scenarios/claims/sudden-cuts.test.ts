@@ -3,7 +3,7 @@
 
 import { expect } from 'chai';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners } from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, claimAll, claimAt } from '../../support/owner-nodes.js';
 
 describe('a claim that a cut interrupts, behind a proxy that hangs up', () => {
   for (const holders of [1, 2])
@@ -12,16 +12,16 @@ describe('a claim that a cut interrupts, behind a proxy that hangs up', () => {
         amongOwners(
           async (nodes) => {
             Object.assign(nodes.network, { cuts: 'hang-up', latencyMs: 5 });
-            const hosts = nodes.byDistance();
+            const hosts = byDistance(nodes);
             const [claimant, rival] = hosts.slice(-2) as [string, string];
             const terms = { leaseMs: 20_000 };
             // The first renewal of this lease reaches a majority just before the cut.
-            await nodes.claimAll(claimant, ['other'], { leaseMs: 2_000 });
+            await claimAll(nodes, claimant, ['other'], { leaseMs: 2_000 });
             await nodes.runtime.sleep(600);
-            nodes.runtime.setTimer(afterMs, () => nodes.cutOff(claimant, ...hosts.slice(0, holders)));
-            const first = nodes.claim(claimant, terms).catch(() => undefined);
+            nodes.runtime.setTimer(afterMs, () => nodes.cutOff([claimant, ...hosts.slice(0, holders)]));
+            const first = claimAt(nodes, claimant, terms).catch(() => undefined);
             await nodes.runtime.sleep(1_000);
-            const second = await nodes.claim(rival, terms);
+            const second = await claimAt(nodes, rival, terms);
             expect([(await first)?.stillOwns() ?? false, second.stillOwns()]).to.deep.equal([false, true]);
           },
           { count: 8 },
@@ -31,17 +31,17 @@ describe('a claim that a cut interrupts, behind a proxy that hangs up', () => {
     amongOwners(
       async (nodes) => {
         Object.assign(nodes.network, { cuts: 'hang-up', latencyMs: 5 });
-        const hosts = nodes.byDistance();
+        const hosts = byDistance(nodes);
         const claimant = hosts.at(-1) as string;
-        await nodes.claimAll(claimant, ['other'], { leaseMs: 2_000 });
+        await claimAll(nodes, claimant, ['other'], { leaseMs: 2_000 });
         await nodes.runtime.sleep(600);
-        nodes.cutOff(claimant, ...hosts.slice(1, 4));
+        nodes.cutOff([claimant, ...hosts.slice(1, 4)]);
         await nodes
           .get(claimant)
           .ping(nodes.get(hosts[0] as string).contact)
           .catch(() => {});
         await nodes.runtime.sleep(100);
-        await expectCode(nodes.claim(claimant, { leaseMs: 20_000 }), 'ERR_CLAIM_UNDECIDED');
+        await expectCode(claimAt(nodes, claimant, { leaseMs: 20_000 }), 'ERR_CLAIM_UNDECIDED');
       },
       { count: 9 },
     ));

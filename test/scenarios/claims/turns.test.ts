@@ -2,19 +2,23 @@
 // Which host gets a name, and how soon, when one host is slow, asleep, restarting or greedy.
 
 import { expect } from 'chai';
-import type { ClaimResult, Runtime } from '../../../src/index.js';
-import { amongOwners, areMine, namesOf, OwnerNodes, withKey } from '../../support/owner-nodes.js';
-import type { StartOptions } from '../../support/simulated-nodes.js';
+import type { ClaimResult } from '../../../src/index.js';
+import {
+  amongOwners,
+  areMine,
+  claimAll,
+  claimAt,
+  hostRange,
+  namesOf,
+  withKey,
+} from '../../support/owner-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const WAITING = { leaseMs: 5_000, wait: true };
 
-function slowDown(nodes: OwnerNodes, host: string): void {
-  nodes.network.latencyMs = (random, ...ends) => 2 + 6 * random() + (ends.includes(host) ? 1_000 : 0);
-}
-
 /** Lets the slow frames arrive, so that none is under way when the nodes close. */
-function speedUp(nodes: OwnerNodes): Promise<void> {
+function speedUp(nodes: SimulatedGroup): Promise<void> {
   nodes.network.latencyMs = 5;
   return nodes.runtime.sleep(5_000);
 }
@@ -24,7 +28,7 @@ describe('one of five hosts with round trips of 2 s', () => {
     it(`delays no claim of the others for long, with ${replicas} replicas`, () =>
       amongOwners(
         async (nodes) => {
-          slowDown(nodes, 'node-4');
+          nodes.slowDown('node-4', 2_000);
           for (const [i, name] of namesOf(20).entries()) {
             const claim = nodes.get(`node-${i % 4}`).claim({ name }, { leaseMs: 5_000 });
             expect(await nodes.msOf(claim), name).to.be.below(4_000);
@@ -37,20 +41,20 @@ describe('one of five hosts with round trips of 2 s', () => {
 
   for (let seed = 1; seed <= sized(1, 8); seed++)
     it(`leaves its job without an owner for less than 20 s, with seed ${seed}`, () => {
-      const nodes = new OwnerNodes(seed, {}, { latencyMs: { min: 2, max: 8 } });
+      const nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 2, max: 8 } });
       return nodes.run(async () => {
         await nodes.startMany(5);
         let owner: { host: string; claim: ClaimResult } | undefined;
         const standBy = async (host: string) => {
           for (let turn = 0; turn < 100; turn++) {
-            const claim = await nodes.claim(host, WAITING);
+            const claim = await claimAt(nodes, host, WAITING);
             owner = { host, claim };
             await new Promise((resolve) => claim.lost.addEventListener('abort', resolve));
           }
         };
-        for (const host of nodes.range(0, 5)) standBy(host).catch(() => {});
+        for (const host of hostRange(0, 5)) standBy(host).catch(() => {});
         await nodes.runtime.sleep(20_000);
-        slowDown(nodes, owner?.host as string);
+        nodes.slowDown(owner?.host as string, 2_000);
         for (let second = 0, gap = 0; second < 90; second++) {
           await nodes.runtime.sleep(1_000);
           gap = owner?.claim.lost.aborted ? gap + 1 : 0;
@@ -69,20 +73,12 @@ describe('a wall clock that jumps ahead', () => {
     it(`by ${jumpMs} ms ${keepsClaim ? 'leaves' : 'ends'} a lease of 5 s, and leaves a later claim`, () =>
       amongOwners(
         async (nodes) => {
-          const process = nodes.network.startProcess('laptop');
-          let aheadMs = 0;
-          const runtime: Runtime = {
-            now: () => process.now(),
-            wallClock: () => process.now() + aheadMs,
-            setTimer: (ms, run) => process.setTimer(ms, run),
-            randomBytes: (count) => process.randomBytes(count),
-          };
-          const laptop = await nodes.start('laptop', ['node-0'], { runtime } as StartOptions);
-          const claim = await nodes.claim('laptop', WAITING);
-          aheadMs += jumpMs;
+          const laptop = await nodes.start('laptop', ['node-0']);
+          const claim = await claimAt(nodes, 'laptop', WAITING);
+          nodes.clockOffsets.set('laptop', jumpMs);
           expect(claim.stillOwns()).to.equal(keepsClaim);
           await claim.release();
-          aheadMs += jumpMs;
+          nodes.clockOffsets.set('laptop', 2 * jumpMs);
           expect((await laptop.claim({ name: 'later' }, WAITING)).stillOwns()).to.equal(true);
         },
         { count: 3 },
@@ -94,11 +90,11 @@ describe('a host that releases a name and waits for it again', () => {
     it(`lets each of five hosts have turns of ${workMs} ms`, () =>
       amongOwners(
         async (nodes) => {
-          const turns = new Map(nodes.range(0, 5).map((host) => [host, 0]));
+          const turns = new Map(hostRange(0, 5).map((host) => [host, 0]));
           const until = nodes.runtime.now() + 60_000;
           const work = async (host: string) => {
             while (nodes.runtime.now() < until) {
-              const { release } = await nodes.claim(host, WAITING);
+              const { release } = await claimAt(nodes, host, WAITING);
               turns.set(host, (turns.get(host) ?? 0) + 1);
               await nodes.runtime.sleep(workMs).then(release);
             }
@@ -112,8 +108,8 @@ describe('a host that releases a name and waits for it again', () => {
   it('gets it at once if nobody else waits', () =>
     amongOwners(
       async (nodes) => {
-        await (await nodes.claim('node-0', WAITING)).release();
-        expect(await nodes.msOf(nodes.claim('node-0', WAITING))).to.be.below(100);
+        await (await claimAt(nodes, 'node-0', WAITING)).release();
+        expect(await nodes.msOf(claimAt(nodes, 'node-0', WAITING))).to.be.below(100);
       },
       { count: 5 },
     ));
@@ -125,12 +121,12 @@ describe('an owner that closes without withdrawing', () => {
       const names = namesOf(5);
       await nodes.start('owner', ['node-0'], withKey(1));
       await nodes.runtime.sleep(15_000);
-      await nodes.claimAll('owner', names);
-      nodes.claimAll('node-10', names, { wait: true }).catch(() => {});
+      await claimAll(nodes, 'owner', names);
+      claimAll(nodes, 'node-10', names, { wait: true }).catch(() => {});
       await nodes.runtime.sleep(3_000);
       await nodes.take('owner').close({ withdraw: false });
       await nodes.runtime.sleep(1_000);
       await nodes.start('owner', ['node-0'], withKey(1));
-      expect(areMine(await nodes.claimAll('owner', names))).to.deep.equal([true]);
+      expect(areMine(await claimAll(nodes, 'owner', names))).to.deep.equal([true]);
     }));
 });

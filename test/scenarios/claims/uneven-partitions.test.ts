@@ -2,7 +2,8 @@
 // With `quorum`, a standby waits on the smaller side, where the name's first holders are, while the larger side owns the name.
 
 import { expect } from 'chai';
-import { amongOwners, type OwnerNodes } from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, claimAt } from '../../support/owner-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const WAITING = { wait: true, leaseMs: 5_000 };
@@ -14,26 +15,27 @@ const sequels: Record<string, (small: string[], large: string[]) => string[][]> 
   'one node changes sides': (small, large) => [[...small, ...large.slice(-1)], large.slice(0, -1)],
 };
 
-async function ownersOf(nodes: OwnerNodes, quorum: number, sequel: (typeof sequels)[string]) {
-  const large = nodes.byDistance();
+async function ownersOf(nodes: SimulatedGroup, quorum: number, sequel: (typeof sequels)[string]) {
+  const large = byDistance(nodes);
   const small = large.splice(0, large.length - quorum);
   const owners = { now: 0, most: 0 };
   const stop = new AbortController();
   const contend = async (host: string) => {
-    const { lost } = await nodes.claim(host, { ...WAITING, signal: stop.signal });
+    const { lost } = await claimAt(nodes, host, { ...WAITING, signal: stop.signal });
     owners.most = Math.max(owners.most, ++owners.now);
     lost.addEventListener('abort', () => owners.now--);
   };
-  nodes.network.partition(small, large);
+  nodes.cutOff(small, { from: large });
   const claims = Promise.allSettled([small[0], large[0]].map((host) => contend(host as string)));
   await nodes.runtime.sleep(60_000);
   expect(owners.now, 'the larger side goes on').to.equal(1);
-  nodes.network.heal();
-  nodes.network.partition(...sequel(small, large));
+  nodes.heal();
+  const [side = [], from = []] = sequel(small, large);
+  nodes.cutOff(side, { from });
   await nodes.runtime.sleep(60_000);
   const result = { ...owners };
   stop.abort();
-  nodes.network.heal();
+  nodes.heal();
   await claims;
   return result;
 }

@@ -3,16 +3,17 @@
 import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, type OwnerNodes } from '../../support/owner-nodes.js';
+import { amongOwners, claimAt, hostRange, ownersSeenBy } from '../../support/owner-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const waiting = { wait: true, leaseMs: 5_000 };
 
 /** Twenty nodes wait for the name. The list gets each winner. */
-async function startWaiting(nodes: OwnerNodes) {
+async function startWaiting(nodes: SimulatedGroup) {
   const winners: (ClaimResult & { host: string })[] = [];
-  for (const host of nodes.range(2, 22))
-    nodes.claim(host, waiting).then(
+  for (const host of hostRange(2, 22))
+    claimAt(nodes, host, waiting).then(
       (claim) => winners.push({ ...claim, host }),
       ({ code }) => expect(code).to.equal('ERR_CLOSED'),
     );
@@ -23,7 +24,7 @@ async function startWaiting(nodes: OwnerNodes) {
 describe('a claim that waits', () => {
   it('wins a free name at once', () =>
     amongOwners(async (nodes) => {
-      const claim = nodes.claim('node-1', waiting);
+      const claim = claimAt(nodes, 'node-1', waiting);
       expect(await nodes.msOf(claim)).to.be.below(200);
       expect((await claim).isMine).to.equal(true);
     }));
@@ -33,7 +34,7 @@ describe('a claim that waits', () => {
     ['closes', 500, (nodes, { host }) => nodes.take(host).close()],
     ['is killed', 7_000, (nodes, { host }) => nodes.kill(host)],
     ['is cut off', 15_000, (nodes, { host }) => nodes.cutOff(host)],
-  ] as [string, number, (nodes: OwnerNodes, owner: ClaimResult & { host: string }) => unknown][])
+  ] as [string, number, (nodes: SimulatedGroup, owner: ClaimResult & { host: string }) => unknown][])
     it(`follows, as the only one of twenty, within ${withinMs} ms after the owner ${ending}`, () =>
       amongOwners(async (nodes) => {
         const winners = await startWaiting(nodes);
@@ -49,21 +50,21 @@ describe('a claim that waits', () => {
 
   it('ends with its signal or its deadline, and leaves nothing behind', () =>
     amongOwners(async (nodes) => {
-      const { release } = await nodes.claim('node-1');
+      const { release } = await claimAt(nodes, 'node-1');
       const controller = new AbortController();
-      const aborted = nodes.claim('node-2', { wait: true, signal: controller.signal }).catch(String);
-      await expectCode(nodes.claim('node-3', { wait: true, timeoutMs: 60_000 }), 'ERR_CLAIM_UNDECIDED');
+      const aborted = claimAt(nodes, 'node-2', { wait: true, signal: controller.signal }).catch(String);
+      await expectCode(claimAt(nodes, 'node-3', { wait: true, timeoutMs: 60_000 }), 'ERR_CLAIM_UNDECIDED');
       controller.abort('enough');
       expect(await aborted).to.equal('enough');
       await release();
       await nodes.runtime.sleep(5_000);
-      expect(await nodes.ownersSeenBy('node-4')).to.deep.equal([undefined]);
+      expect(await ownersSeenBy(nodes, 'node-4')).to.deep.equal([undefined]);
       for (const host of ['node-2', 'node-3']) expect(sizeOf(nodes.get(host), 'watches')).to.equal(0);
     }));
 
   it('keeps the name when its deadline passes after it has won', () =>
     amongOwners(async (nodes) => {
-      const { lost } = await nodes.claim('node-1', { wait: true, timeoutMs: 1_000 });
+      const { lost } = await claimAt(nodes, 'node-1', { wait: true, timeoutMs: 1_000 });
       await nodes.runtime.sleep(5_000);
       expect(lost.aborted).to.equal(false);
     }));
@@ -71,13 +72,13 @@ describe('a claim that waits', () => {
   it('outlasts a time in which its node is cut off', () =>
     amongOwners(async (nodes) => {
       nodes.runtime.setTimer(25_000, nodes.cutOff('node-1'));
-      expect(await nodes.msOf(nodes.claim('node-1', waiting))).to.be.within(25_000, 60_000);
+      expect(await nodes.msOf(claimAt(nodes, 'node-1', waiting))).to.be.within(25_000, 60_000);
     }));
 
   it('wins when its own node takes the name by register', () =>
     amongOwners(async (nodes) => {
-      await nodes.claim('node-1');
-      const claim = nodes.claim('node-2', { wait: true });
+      await claimAt(nodes, 'node-1');
+      const claim = claimAt(nodes, 'node-2', { wait: true });
       await nodes.runtime.sleep(5_000);
       await nodes.get('node-2').register({ name: 'cart-0', data: 'moved' });
       expect((await claim).contact.data).to.equal('moved');

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Contact, FindOptions } from '../../../src/index.js';
-import { amongOwners } from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, ownersSeenBy } from '../../support/owner-nodes.js';
 
 const name = 'cart-0';
 const arbiter = (a: Contact | undefined, b: Contact) => (a && Number(a.data) > Number(b.data) ? a : b);
@@ -14,12 +14,12 @@ describe('a fresh find while an earlier one still waits for a paused host', () =
       async (nodes) => {
         await nodes.get('node-2').register({ name, data: 9 });
         await nodes.get('node-1').register({ name, data: 1 });
-        const resume = nodes.network.startProcess('node-2').pause();
-        const earlier = nodes.ownersSeenBy('node-3');
+        const resume = nodes.pause('node-2');
+        const earlier = ownersSeenBy(nodes, 'node-3');
         await nodes.runtime.sleep(200);
         const updating = nodes.get('node-1').register({ name, data: 2 });
         await nodes.runtime.sleep(200);
-        const later = await nodes.ownersSeenBy('node-3');
+        const later = await ownersSeenBy(nodes, 'node-3');
         resume();
         await Promise.all([earlier, updating]);
         expect(later).to.deep.equal([2]);
@@ -32,7 +32,7 @@ describe('a find of a set with leases on a node that watches it', () => {
   it("follows the watch at once, but keeps a dead host's elements", () =>
     amongOwners(
       async (nodes) => {
-        const [reader, a, b] = nodes.byDistance().reverse() as [string, string, string];
+        const [reader, a, b] = byDistance(nodes).reverse() as [string, string, string];
         const read = async (options?: FindOptions) => (await nodes.get(reader).find({ name }, options))?.data;
         await nodes.get(a).register({ name, data: { set: { a: 1 } } });
         void (async () => {

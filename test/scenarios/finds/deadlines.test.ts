@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { type Contact, Disgover, type ExtensionHost } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { addressOf, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 /** Shorter than the deadline of any request. */
@@ -16,7 +16,7 @@ const id = idOf('thing');
 const own = idOf('own thing');
 
 interface Scene {
-  readonly nodes: SimulatedNodes;
+  readonly nodes: SimulatedGroup;
   readonly node: Disgover;
   readonly extension: ExtensionHost;
   /** An entity, and its host, which does not answer. */
@@ -57,10 +57,10 @@ const withSignal: Readonly<
 };
 
 /** Each prepares the node `asker`, and returns the entity. Then its host is frozen. */
-const situations: Readonly<Record<string, (nodes: SimulatedNodes) => Promise<Contact>>> = {
+const situations: Readonly<Record<string, (nodes: SimulatedGroup) => Promise<Contact>>> = {
   'all other nodes hang': async (nodes) => {
     const entity = await hostEntity(nodes);
-    for (const name of nodes.byName.keys()) if (name !== 'asker') nodes.network.freeze(name);
+    for (const name of nodes.byName.keys()) if (name !== 'asker') nodes.pause(name);
     return entity;
   },
   'only the hanging host knows whether a withdrawal still counts': async (nodes) => {
@@ -87,7 +87,7 @@ const situations: Readonly<Record<string, (nodes: SimulatedNodes) => Promise<Con
   },
 };
 
-async function hostEntity(nodes: SimulatedNodes): Promise<Contact> {
+async function hostEntity(nodes: SimulatedGroup): Promise<Contact> {
   await nodes.startMany(sized(2, 4));
   await nodes.start('asker', ['node-0']);
   return (await nodes.start('host', ['node-0'])).register({ id });
@@ -99,16 +99,16 @@ function silent(tag: number) {
 
 /** How long the call takes, in virtual milliseconds. It may end in any way. */
 async function durationOf(
-  prepare: (nodes: SimulatedNodes) => Promise<Contact>,
+  prepare: (nodes: SimulatedGroup) => Promise<Contact>,
   call: (scene: Scene) => Promise<unknown>,
 ): Promise<number> {
-  const nodes = new SimulatedNodes(1, {}, { latencyMs: 1 });
+  const nodes = new SimulatedGroup(1, {}, { latencyMs: 1 });
   let ms = Number.NaN;
   await nodes.run(async () => {
     const entity = await prepare(nodes);
     const node = nodes.get('asker');
     await node.register({ id: own });
-    nodes.network.freeze('host');
+    nodes.pause('host');
     const scene = {
       nodes,
       node,
@@ -119,7 +119,6 @@ async function durationOf(
     const from = nodes.runtime.now();
     await Promise.allSettled([call(scene)]);
     ms = nodes.runtime.now() - from;
-    for (const name of nodes.byName.keys()) nodes.network.thaw(name);
   });
   return ms;
 }

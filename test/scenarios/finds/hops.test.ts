@@ -1,7 +1,7 @@
 // @slow
 
 import { expect } from 'chai';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const NODES = sized(70, 200);
@@ -17,7 +17,7 @@ describe(`lookups among ${NODES} nodes that joined one after the other`, () => {
   const tables: number[] = [];
 
   before(async () => {
-    const nodes = new SimulatedNodes(2, {}, { latencyMs: { min: 5, max: 50 } });
+    const nodes = new SimulatedGroup(2, {}, { latencyMs: { min: 5, max: 50 } });
     await nodes.run(async () => {
       await nodes.startMany(NODES);
       const ids: string[] = [];

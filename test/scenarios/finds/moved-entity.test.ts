@@ -3,11 +3,11 @@
 import { expect } from 'chai';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('an entity that has moved while the only known holder was cut off', () => {
   it('is found once the application reports its old contact as unreachable', async () => {
-    const nodes = new SimulatedNodes(1, vectorClock());
+    const nodes = new SimulatedGroup(1, vectorClock());
     await nodes.run(async () => {
       await nodes.start('a');
       const asker = await nodes.start('x', ['a'], { listen: false });
@@ -20,8 +20,8 @@ describe('an entity that has moved while the only known holder was cut off', () 
       const old = await from.register({ id });
       await nodes.runtime.sleep(5_000);
       expect(await asker.find(id)).to.deep.equal(old);
-      nodes.network.partition(['a'], ['c']);
-      nodes.network.crash('b');
+      nodes.cutOff('a', { from: ['c'] });
+      nodes.kill('b');
       await to.register({ id });
       await nodes.runtime.sleep(20_000);
       asker.unreachable(old);
@@ -34,21 +34,21 @@ describe('an entity that has moved twice', () => {
   // Each host is new, and begins with the same version as the one before it. Of equal versions the one with the greater address counts.
   it('is found, though the last holder to answer has not heard of the second host', async () => {
     const latencyMs = (_: unknown, from: string, to: string) => ([from, to].includes('slow') ? 40 : 10);
-    const nodes = new SimulatedNodes(1, vectorClock(), { latencyMs });
+    const nodes = new SimulatedGroup(1, vectorClock(), { latencyMs });
     await nodes.run(async () => {
       await nodes.startMany(4);
       await nodes.start('slow', ['node-0']);
       const id = idOf('entity');
       const moveTo = async (name: string) => {
         const host = await nodes.start(name, ['node-0']);
-        if (name === 'host-b') nodes.network.partition(['slow'], [name]);
+        if (name === 'host-b') nodes.cutOff('slow', { from: [name] });
         await host.register({ id });
         return host;
       };
       for (const name of ['host-c', 'host-b']) await (await moveTo(name)).close();
       const { contact } = await moveTo('host-a');
       // All others are holders, and have to know it themselves.
-      nodes.network.partition(['node-1'], ['slow', 'host-a']);
+      nodes.cutOff('node-1', { from: ['slow', 'host-a'] });
       expect((await nodes.get('node-1').find(id))?.transport).to.deep.equal(contact.transport);
     });
   });

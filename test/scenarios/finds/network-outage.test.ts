@@ -2,11 +2,11 @@
 
 import { expect } from 'chai';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('a find during a network outage', () => {
   it('succeeds when the network comes back within a second, though all of its dials are lost', async () => {
-    const nodes = new SimulatedNodes(1, { k: 4 });
+    const nodes = new SimulatedGroup(1, { k: 4 });
     await nodes.run(async () => {
       await nodes.startMany(12);
       const id = idOf('entity');
@@ -16,10 +16,10 @@ describe('a find during a network outage', () => {
       const others = [...nodes.byName.keys()];
       const asker = await nodes.start('asker', ['node-0']);
       await nodes.runtime.sleep(300_000);
-      nodes.network.partition(['asker'], others);
+      nodes.cutOff('asker', { from: others });
       const finding = asker.find(id, { fresh: true });
       await nodes.runtime.sleep(1_000);
-      nodes.network.heal();
+      nodes.heal();
       expect(await finding).to.deep.equal(registered);
     });
   });

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const [NODES, K] = sized([8, 6], [24, 20]);
@@ -13,7 +13,7 @@ const truth = ids.map((_, i) => [undefined, 'moved', 'first'][i % 3]);
 describe('a network that grows to three times its size, while entities move and end', () => {
   for (const how of ['close', 'crash'])
     it(`finds the current contacts after the new nodes ${how}`, async () => {
-      const nodes = new SimulatedNodes(1, { k: K }, { latencyMs: { min: 2, max: 30 } });
+      const nodes = new SimulatedGroup(1, { k: K }, { latencyMs: { min: 2, max: 30 } });
       await nodes.run(async () => {
         await nodes.startMany(NODES);
         const [host, next] = [nodes.get('node-1'), nodes.get('node-2')];
@@ -25,9 +25,8 @@ describe('a network that grows to three times its size, while entities move and 
           if (truth[i] === 'moved') await next.register({ id, data: 'moved' });
           if (truth[i] !== 'first') await host.unregister(id);
         }
-        if (how === 'crash') for (const name of joined) nodes.network.crash(name);
-        await Promise.all(joined.map((name) => nodes.get(name).close()));
-        for (const name of joined) nodes.byName.delete(name);
+        if (how === 'crash') for (const name of joined) nodes.kill(name);
+        else await Promise.all(joined.map((name) => nodes.take(name).close()));
         for (const options of [{ fresh: true }, { agree: 3 }, {}]) {
           const found = await Promise.all(ids.map((id) => nodes.any().find(id, options)));
           expect(found.map((contact) => contact?.data)).to.deep.equal(truth);

@@ -1,12 +1,12 @@
 // @slow
 
 import { expect } from 'chai';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('a network with small tables', () => {
   for (const seed of [1, 8])
     it(`isolates no node while all nodes are replaced by new ones, seed ${seed}`, async () => {
-      const nodes = new SimulatedNodes(seed, { k: 3 });
+      const nodes = new SimulatedGroup(seed, { k: 3 });
       const { runtime, byName } = nodes;
       await nodes.run(async () => {
         await nodes.startMany(12);

@@ -4,13 +4,13 @@
 
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
-import { compareDistance } from '../../../src/base/id/distance.js';
 import type { Contact, Disgover, FindOptions } from '../../../src/index.js';
 import { canonicalText, compareText } from '../../../src/plugin.js';
+import { PausableProcess } from '../../../src/testing/process.js';
 import { expectCode } from '../../support/expect-code.js';
-import { idOf, keyOfName } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
-import { SimulatedProcess } from '../../support/simulated-process.js';
+import { idOf } from '../../support/ids.js';
+import { byDistance } from '../../support/owner-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const id = idOf('db');
 const K = 4;
@@ -24,46 +24,24 @@ const byCounter = {
   arbiter: (a: Contact | undefined, b: Contact) => (a && Number(a.counter) > Number(b.counter) ? a : b),
 };
 
-class World extends SimulatedNodes {
-  /** The names of the nodes, closest to the id first. */
-  get byDistance(): string[] {
-    return [...this.byName.keys()].sort((a, b) =>
-      compareDistance(keyOfName('db'), keyOfName(a), keyOfName(b)),
-    );
-  }
+/** The names of the nodes, closest to the id first. */
+const closestFirst = (nodes: SimulatedGroup) => byDistance(nodes, 'db');
 
-  /** The hosts are the nodes furthest from the id. */
-  hosts(): [Disgover, Disgover, Disgover] {
-    return this.byDistance.slice(-3).map((name) => this.get(name)) as never;
-  }
-
-  nameOf(node: Disgover): string {
-    return [...this.byName].find(([, other]) => other === node)?.[0] as string;
-  }
-
-  async kill(node: Disgover): Promise<void> {
-    const name = this.nameOf(node);
-    this.network.crash(name);
-    await node.close({ withdraw: false });
-    this.byName.delete(name);
-  }
-
-  cutOff(...names: string[]): () => void {
-    return this.network.partition(
-      names,
-      [...this.byName.keys()].filter((name) => !names.includes(name)),
-    );
-  }
-
-  /** The different data that the nodes find. */
-  async found(options: FindOptions = {}): Promise<unknown[]> {
-    const found = await Promise.all(this.all.map((node) => node.find(id, options)));
-    return [...new Set(found.map((contact) => contact && canonicalText(contact.data)))];
-  }
+/** The hosts are the nodes furthest from the id. */
+function farthest(nodes: SimulatedGroup): [Disgover, Disgover, Disgover] {
+  return closestFirst(nodes)
+    .slice(-3)
+    .map((name) => nodes.get(name)) as never;
 }
 
-function world(options: NodeOptions, scenario: (world: World) => Promise<void>): Promise<void> {
-  const nodes = new World(1, { k: K, ...options });
+/** The different data that the nodes find. */
+async function foundByAll(nodes: SimulatedGroup, options: FindOptions = {}): Promise<unknown[]> {
+  const found = await Promise.all(nodes.all.map((node) => node.find(id, options)));
+  return [...new Set(found.map((contact) => contact && canonicalText(contact.data)))];
+}
+
+function world(options: StartOptions, scenario: (world: SimulatedGroup) => Promise<void>): Promise<void> {
+  const nodes = new SimulatedGroup(1, { k: K, ...options });
   return nodes.run(async () => {
     await nodes.startMany(24);
     await nodes.runtime.sleep(90_000);
@@ -74,40 +52,40 @@ function world(options: NodeOptions, scenario: (world: World) => Promise<void>):
 describe('a backup', () => {
   it('is found at once by a fresh find when the primary is killed, and by any find after 30 s', () =>
     world(byPriority, async (nodes) => {
-      const [primary, backup] = nodes.hosts();
+      const [primary, backup] = farthest(nodes);
       await primary.register({ id, data: 2 });
       expect((await backup.register({ id, data: 1 })).data).to.equal(2);
-      expect(await nodes.found()).to.deep.equal(['2']);
-      await nodes.kill(primary);
+      expect(await foundByAll(nodes)).to.deep.equal(['2']);
+      nodes.kill(primary);
       expect((await backup.find(id, { fresh: true }))?.data).to.equal(1);
       await nodes.runtime.sleep(30_000);
-      expect(await nodes.found()).to.deep.equal(['1']);
+      expect(await foundByAll(nodes)).to.deep.equal(['1']);
     }));
 
   it('wins when it registers after the primary has closed', () =>
     world(byPriority, async (nodes) => {
-      const [primary, backup] = nodes.hosts();
+      const [primary, backup] = farthest(nodes);
       await primary.register({ id, data: 2 });
       await primary.close();
-      nodes.byName.delete(nodes.nameOf(primary));
+      nodes.take(primary);
       expect((await backup.register({ id, data: 1 })).data).to.equal(1);
-      expect(await nodes.found()).to.deep.equal(['1']);
+      expect(await foundByAll(nodes)).to.deep.equal(['1']);
     }));
 
   it('answers a ping with the primary while that lives, and then with itself', () =>
     world(byPriority, async (nodes) => {
-      const [primary, backup, asker] = nodes.hosts();
+      const [primary, backup, asker] = farthest(nodes);
       const own = await backup.register({ id, data: 1 });
       await primary.register({ id, data: 2 });
       await nodes.runtime.sleep(60_000);
       expect((await asker.ping(own))?.data).to.equal(2);
-      await nodes.kill(primary);
+      nodes.kill(primary);
       expect((await asker.ping(own))?.data).to.equal(1);
     }));
 
   it('is displaced again by a primary that returns, if it has been found meanwhile', () =>
     world(byPriority, async (nodes) => {
-      const [primary, backup, asker] = nodes.hosts();
+      const [primary, backup, asker] = farthest(nodes);
       const displaced: unknown[] = [];
       backup.on('displaced', ({ standing }) => displaced.push(standing.data));
       await backup.register({ id, data: 1 });
@@ -124,11 +102,11 @@ describe('a backup', () => {
 
   it('wins while the primary is silent, and is displaced when that returns', () =>
     world(byPriority, async (nodes) => {
-      const [primary, backup] = nodes.hosts();
+      const [primary, backup] = farthest(nodes);
       const displaced: unknown[] = [];
       backup.on('displaced', ({ standing }) => displaced.push(standing.data));
       await primary.register({ id, data: 2 });
-      const heal = nodes.cutOff(nodes.nameOf(primary));
+      const heal = nodes.cutOff(primary);
       expect((await backup.register({ id, data: 1 })).data).to.equal(1);
       expect(displaced).to.deep.equal([]);
       heal();
@@ -140,10 +118,10 @@ describe('a backup', () => {
 describe('a primary that one holder cannot reach', () => {
   it('is found by all others', () =>
     world(byPriority, async (nodes) => {
-      const [primary, backup] = nodes.hosts();
+      const [primary, backup] = farthest(nodes);
       await primary.register({ id, data: 2 });
       await backup.register({ id, data: 1 });
-      nodes.network.partition([nodes.byDistance[0] as string], [nodes.nameOf(primary)]);
+      nodes.cutOff(closestFirst(nodes)[0] as string, { from: [primary] });
       await nodes.runtime.sleep(31_000);
       for (const node of nodes.all) expect((await node.find(id, { fresh: true }))?.data).to.equal(2);
     }));
@@ -152,25 +130,25 @@ describe('a primary that one holder cannot reach', () => {
 describe('a new host that reaches neither the old one nor a holder', () => {
   it('is found by all, and the old host is displaced', () =>
     world({}, async (nodes) => {
-      const [old, next] = nodes.hosts();
+      const [old, next] = farthest(nodes);
       const displaced: unknown[] = [];
       old.on('displaced', ({ standing }) => displaced.push(standing.data));
       await old.register({ id, data: 1 });
-      nodes.network.partition([nodes.nameOf(next)], [nodes.nameOf(old), nodes.byDistance[0] as string]);
+      nodes.cutOff(next, { from: [old, closestFirst(nodes)[0] as string] });
       await next.register({ id, data: 2 });
       await nodes.runtime.sleep(31_000);
       expect(displaced).to.deep.equal([2]);
-      expect(await nodes.found()).to.deep.equal(['2']);
+      expect(await foundByAll(nodes)).to.deep.equal(['2']);
     }));
 });
 
 describe('a batch whose rivals do not fit into one reply', () => {
   it('follows the version of each', () =>
     world({}, async (nodes) => {
-      const [old, next] = nodes.hosts();
+      const [old, next] = farthest(nodes);
       const names = Array.from({ length: 300 }, (_, i) => `e${i}`);
       await Promise.all(names.map((name) => old.register({ name, data: 'x'.repeat(2_500), vectorClock: 5 })));
-      nodes.cutOff(nodes.nameOf(old));
+      nodes.cutOff(old);
       const registered = await Promise.all(names.map((name) => next.register({ name })));
       expect([...new Set(registered.map(({ vectorClock }) => vectorClock))]).to.deep.equal([6]);
     }));
@@ -200,9 +178,9 @@ describe('a host that only dials, and an arbiter without versions', () => {
       const host = await nodes.start('browser', ['node-0'], { listen: false });
       const { transport } = await host.register({ id, data: 1 });
       const relays = [transport].flat().map((address) => address?.via);
-      for (const node of nodes.all) if (relays.includes(node.id)) await nodes.kill(node);
+      for (const node of nodes.all) if (relays.includes(node.id)) nodes.kill(node);
       await nodes.runtime.sleep(60_000);
-      expect(await nodes.found({ alive: true })).to.deep.equal(['1']);
+      expect(await foundByAll(nodes, { alive: true })).to.deep.equal(['1']);
     });
   });
 });
@@ -210,9 +188,9 @@ describe('a host that only dials, and an arbiter without versions', () => {
 describe('a host that has only heard of a better contact', () => {
   it('answers a ping with its own until that is confirmed', () =>
     world(byPriority, async (nodes) => {
-      const [primary, backup, caller] = nodes.hosts();
+      const [primary, backup, caller] = farthest(nodes);
       await primary.register({ id, data: 2 });
-      nodes.cutOff(nodes.nameOf(primary));
+      nodes.cutOff(primary);
       const registered = backup.register({ id, data: 1 });
       await nodes.runtime.sleep(300);
       expect((await caller.ping({ ...backup.contact, id }))?.data).to.equal(1);
@@ -223,36 +201,35 @@ describe('a host that has only heard of a better contact', () => {
 describe('an entity whose host is killed', () => {
   it('is found until its lifetime ends, but not with alive', () =>
     world({}, async (nodes) => {
-      const [host] = nodes.hosts();
+      const [host] = farthest(nodes);
       await host.register({ id, data: 1 }, { ttlMs: 120_000 });
-      await nodes.kill(host);
+      nodes.kill(host);
       await nodes.runtime.sleep(31_000);
-      expect(await nodes.found()).to.deep.equal(['1']);
-      expect(await nodes.found({ alive: true })).to.deep.equal([undefined]);
+      expect(await foundByAll(nodes)).to.deep.equal(['1']);
+      expect(await foundByAll(nodes, { alive: true })).to.deep.equal([undefined]);
       await nodes.runtime.sleep(90_000);
-      expect(await nodes.found()).to.deep.equal([undefined]);
+      expect(await foundByAll(nodes)).to.deep.equal([undefined]);
     }));
 
   it('has the contact of the next process, although that has registered an earlier version while alone', () =>
     world({}, async (nodes) => {
-      const [host] = nodes.hosts();
+      const [host] = farthest(nodes);
       const name = nodes.nameOf(host);
       await host.register({ id, data: 9, vectorClock: 5 });
-      await nodes.kill(host);
-      nodes.network.restart(name);
+      nodes.kill(host);
       const next = await nodes.start(name);
       await next.register({ id, data: 1 });
       next.add(nodes.all[0]?.contact as Contact);
       await nodes.runtime.sleep(31_000);
-      expect(await nodes.found()).to.deep.equal(['1']);
+      expect(await foundByAll(nodes)).to.deep.equal(['1']);
     }));
 });
 
 describe('a holder that was cut off', () => {
   it('serves an ended contact for 30 s at most, unless any age will do', () =>
     world({}, async (nodes) => {
-      const [host] = nodes.hosts();
-      const [holder = ''] = nodes.byDistance;
+      const [host] = farthest(nodes);
+      const [holder = ''] = closestFirst(nodes);
       await host.register({ id, data: 1 });
       const heal = nodes.cutOff(holder);
       await host.unregister(id);
@@ -264,9 +241,9 @@ describe('a holder that was cut off', () => {
 
   it('gets the announce that it has missed within seconds of its return', () =>
     world({}, async (nodes) => {
-      const [host] = nodes.hosts();
-      const holder = nodes.byDistance[K - 1] as string;
-      const heal = nodes.network.partition([holder], [nodes.nameOf(host)]);
+      const [host] = farthest(nodes);
+      const holder = closestFirst(nodes)[K - 1] as string;
+      const heal = nodes.cutOff(holder, { from: [host] });
       await host.register({ id, data: 1 });
       heal();
       await nodes.runtime.sleep(12_000);
@@ -281,10 +258,10 @@ describe('a holder that was cut off', () => {
 describe('hosts whose contacts tie', () => {
   it('are ranked by the order of their registrations at every node', () =>
     world(byCounter, async (nodes) => {
-      const hosts = nodes.hosts();
+      const hosts = farthest(nodes);
       for (const [i, host] of [...hosts, hosts[0]].entries()) {
         expect((await host.register({ id, data: 9 - i, counter: 1 })).data).to.equal(9 - i);
-        expect(await nodes.found({ fresh: true })).to.deep.equal([`${9 - i}`]);
+        expect(await foundByAll(nodes, { fresh: true })).to.deep.equal([`${9 - i}`]);
       }
     }));
 });
@@ -299,10 +276,10 @@ describe('a set that an arbiter of the user merges at a nested path', () => {
       return { id, data: { pool: { members: [...new Set([...membersOf(a), ...membersOf(b)])].sort() } } };
     };
     return world({ arbiter }, async (nodes) => {
-      for (const [i, host] of nodes.hosts().entries())
+      for (const [i, host] of farthest(nodes).entries())
         await host.register({ id, data: { pool: { members: [2 * i, 2 * i + 1] } } });
       await nodes.runtime.sleep(31_000);
-      expect(await nodes.found()).to.deep.equal(['{"pool":{"members":[0,1,2,3,4,5]}}']);
+      expect(await foundByAll(nodes)).to.deep.equal(['{"pool":{"members":[0,1,2,3,4,5]}}']);
       for (const members of seen)
         expect(members)
           .to.match(/^(0,1,?)?(2,3,?)?(4,5)?$/)
@@ -314,9 +291,9 @@ describe('a set that an arbiter of the user merges at a nested path', () => {
 describe('a node that reaches only one other', () => {
   it('rejects a find, and does not report a miss', () =>
     world({}, async (nodes) => {
-      const [host, finder, other] = nodes.hosts();
+      const [host, finder, other] = farthest(nodes);
       await host.register({ id, data: 1 });
-      nodes.cutOff(nodes.nameOf(finder), nodes.nameOf(other));
+      nodes.cutOff([finder, other]);
       for (let i = 0; i < 2; i++) {
         const outcome = await finder.find(id).then(
           () => 'resolved',
@@ -330,9 +307,9 @@ describe('a node that reaches only one other', () => {
 describe('a holder that is cut off', () => {
   it('rejects a find, and does not return its old copy', () =>
     world({}, async (nodes) => {
-      const [host] = nodes.hosts();
+      const [host] = farthest(nodes);
       await host.register({ id, data: 1 });
-      const [name] = nodes.byDistance as [string];
+      const [name] = closestFirst(nodes) as [string];
       nodes.cutOff(name);
       await host.unregister(id);
       for (let i = 0; i < 4; i++) {
@@ -343,14 +320,14 @@ describe('a holder that is cut off', () => {
 
   it('does not keep a closing host from withdrawing at the others', () =>
     world({}, async (nodes) => {
-      const [host] = nodes.hosts();
+      const [host] = farthest(nodes);
       await host.register({ id, data: 1 });
-      const heal = nodes.cutOff(nodes.byDistance[0] as string);
+      const heal = nodes.cutOff(closestFirst(nodes)[0] as string);
       await host.close();
-      await nodes.kill(host);
+      nodes.kill(host);
       heal();
       await nodes.runtime.sleep(31_000);
-      expect(await nodes.found()).to.deep.equal([undefined]);
+      expect(await foundByAll(nodes)).to.deep.equal([undefined]);
     }));
 });
 
@@ -358,13 +335,13 @@ describe('a host with many registrations', () => {
   for (const listen of [true, false])
     it(`withdraws them all on closing, although a node is silent, if it ${listen ? 'listens' : 'only dials'}`, () =>
       world({ k: 20 }, async (nodes) => {
-        const [finder, silent] = nodes.hosts();
+        const [finder, silent] = farthest(nodes);
         const host = await nodes.start('host', ['node-0'], { listen });
         const names = Array.from({ length: 100 }, (_, i) => `e${i}`);
         await Promise.all(names.map((name) => host.register({ name })));
-        const heal = nodes.cutOff(nodes.nameOf(silent));
+        const heal = nodes.cutOff(silent);
         await host.close();
-        await nodes.kill(host);
+        nodes.kill(host);
         heal();
         await nodes.runtime.sleep(31_000);
         const found = await Promise.all(names.map((name) => finder.find({ name })));
@@ -376,13 +353,10 @@ describe('a host with short lifetimes that cannot reach some nodes', () => {
   for (const count of [14, 40])
     it(`keeps its ${count} registrations findable`, () =>
       world({ k: 8 }, async (nodes) => {
-        const [host, finder] = nodes.hosts();
+        const [host, finder] = farthest(nodes);
         const names = Array.from({ length: count }, (_, i) => `e${i}`);
         await Promise.all(names.map((name) => host.register({ name }, { ttlMs: 10_000 })));
-        nodes.network.partition(
-          [nodes.nameOf(host)],
-          nodes.byDistance.filter((_, i) => i % 4 === 0 && i < 20),
-        );
+        nodes.cutOff(host, { from: closestFirst(nodes).filter((_, i) => i % 4 === 0 && i < 20) });
         for (let second = 0; second < 25; second++) {
           await nodes.runtime.sleep(1_000);
           const found = await Promise.all(names.map((name) => finder.find({ name })));
@@ -394,11 +368,10 @@ describe('a host with short lifetimes that cannot reach some nodes', () => {
 describe('holders that restart with their ids, one after the other', () => {
   it('get their copies back', () =>
     world({ k: 12 }, async (nodes) => {
-      await nodes.hosts()[0].register({ id, data: 1 });
-      for (const name of nodes.byDistance.slice(0, K)) {
-        await nodes.kill(nodes.get(name));
-        nodes.network.restart(name);
-        const node = await nodes.start(name, [nodes.byDistance.at(-1) as string]);
+      await farthest(nodes)[0].register({ id, data: 1 });
+      for (const name of closestFirst(nodes).slice(0, K)) {
+        nodes.kill(nodes.get(name));
+        const node = await nodes.start(name, [closestFirst(nodes).at(-1) as string]);
         await nodes.runtime.sleep(15_000);
         expect(node.snapshot().collections.find((one) => one.name === 'held')?.size, name).to.equal(1);
       }
@@ -407,8 +380,8 @@ describe('holders that restart with their ids, one after the other', () => {
 
 describe('a set with leases and a silent host', () => {
   const leased = { ...gSet({ path: 'of', leases: true }), k: 8 };
-  const fill = async (nodes: World) => {
-    const [first, second] = nodes.hosts();
+  const fill = async (nodes: SimulatedGroup) => {
+    const [first, second] = farthest(nodes);
     await first.register({ id, data: { of: ['a'] } });
     await second.register({ id, data: { of: ['b'] } });
     await nodes.runtime.sleep(31_000);
@@ -417,27 +390,27 @@ describe('a set with leases and a silent host', () => {
 
   it('lacks its part only in finds with `alive`', () =>
     world(leased, async (nodes) => {
-      await nodes.kill(await fill(nodes));
-      expect(await nodes.found({ alive: true })).to.deep.equal(['{"of":["b"]}']);
-      expect(await nodes.found()).to.deep.equal(['{"of":["a","b"]}']);
+      nodes.kill(await fill(nodes));
+      expect(await foundByAll(nodes, { alive: true })).to.deep.equal(['{"of":["b"]}']);
+      expect(await foundByAll(nodes)).to.deep.equal(['{"of":["a","b"]}']);
     }));
 
   it('lacks its part if most holders got the withdrawal', () =>
     world(leased, async (nodes) => {
       const host = await fill(nodes);
-      const heal = nodes.cutOff(...nodes.byDistance.slice(0, 2));
+      const heal = nodes.cutOff(closestFirst(nodes).slice(0, 2));
       await host.close();
-      await nodes.kill(host);
+      nodes.kill(host);
       heal();
       await nodes.runtime.sleep(31_000);
-      expect(await nodes.found()).to.deep.equal(['{"of":["b"]}']);
+      expect(await foundByAll(nodes)).to.deep.equal(['{"of":["b"]}']);
     }));
 });
 
 describe('a grow-only set whose hosts have all ended', () => {
   it('begins anew for the next register', () =>
     world(gSet({ path: 'of' }), async (nodes) => {
-      const [first, second] = nodes.hosts();
+      const [first, second] = farthest(nodes);
       await first.register({ id, data: { of: ['a'] } });
       await first.unregister(id);
       expect((await second.register({ id, data: { of: ['b'] } })).data).to.deep.equal({ of: ['b'] });
@@ -457,22 +430,22 @@ describe('a set', () => {
   for (const leases of [false, true])
     it(`keeps its members while the network doubles at once, ${leases ? 'with' : 'without'} leases`, () =>
       world({ k: 20, ...gSet({ path: 'of', leases }) }, async (nodes) => {
-        for (const [i, host] of nodes.hosts().entries()) await host.register({ id, data: { of: [i] } });
+        for (const [i, host] of farthest(nodes).entries()) await host.register({ id, data: { of: [i] } });
         await nodes.runtime.sleep(40_000);
         await Promise.all(Array.from({ length: 30 }, (_, i) => nodes.start(`new-${i}`, ['node-0'])));
         for (let i = 0; i < 8; i++) {
-          expect(await nodes.found({ maxAgeMs: 0 })).to.deep.equal(['{"of":[0,1,2]}']);
+          expect(await foundByAll(nodes, { maxAgeMs: 0 })).to.deep.equal(['{"of":[0,1,2]}']);
           await nodes.runtime.sleep(500);
         }
       }));
 
   it('without leases is missed with `alive` when all its hosts are dead', () =>
     world(gSet({ path: 'of' }), async (nodes) => {
-      const hosts = nodes.hosts();
+      const hosts = farthest(nodes);
       for (const [i, host] of hosts.entries()) await host.register({ id, data: { of: [i] } });
-      for (const host of hosts) await nodes.kill(host);
+      for (const host of hosts) nodes.kill(host);
       await nodes.runtime.sleep(40_000);
-      expect(await nodes.found({ alive: true })).to.deep.equal([undefined]);
+      expect(await foundByAll(nodes, { alive: true })).to.deep.equal([undefined]);
     }));
 });
 
@@ -480,18 +453,20 @@ describe('a holder that was paused', () => {
   it('does not take an announce that has waited for it for a sign of life', () =>
     world({}, async (nodes) => {
       const { runtime } = nodes;
-      const process = new SimulatedProcess(runtime);
-      const name = nodes.byDistance[0] as string;
+      const process = new PausableProcess(runtime);
+      const name = closestFirst(nodes)[0] as string;
       await nodes.get(name).close();
-      const holder = await nodes.start(name, [nodes.byDistance[1] as string], { runtime: process } as never);
-      const [host] = nodes.hosts();
+      const holder = await nodes.start(name, [closestFirst(nodes)[1] as string], { runtime: process });
+      const [host] = farthest(nodes);
       await runtime.sleep(30_000);
       // Only its timers stop, as if it had just resumed and read its input first.
       const resume = process.pause();
       await runtime.sleep(80_000);
       await host.register({ id, data: 1 });
-      const others = nodes.byDistance.slice(1, K).map((other) => nodes.get(other));
-      await Promise.all([host, ...others].map((node) => nodes.kill(node)));
+      const others = closestFirst(nodes)
+        .slice(1, K)
+        .map((other) => nodes.get(other));
+      for (const node of [host, ...others]) nodes.kill(node);
       resume();
       expect(await holder.find(id, { alive: true })).to.equal(undefined);
     }));
@@ -500,11 +475,11 @@ describe('a holder that was paused', () => {
 describe('a holder that has just been cut off', () => {
   it('rejects an alive find, instead of leaving out the members that it cannot confirm', () =>
     world(gSet({ path: 'of', leases: true }), async (nodes) => {
-      const [old, young] = nodes.hosts();
+      const [old, young] = farthest(nodes);
       await old.register({ id, data: { of: ['old'] } });
       await nodes.runtime.sleep(40_000);
       await young.register({ id, data: { of: ['young'] } }, { ttlMs: 30_000 });
-      const name = nodes.byDistance[K - 1] as string;
+      const name = closestFirst(nodes)[K - 1] as string;
       await nodes.runtime.sleep(35_000);
       nodes.cutOff(name);
       const found = await nodes
@@ -517,15 +492,15 @@ describe('a holder that has just been cut off', () => {
 
 describe('a find with a short deadline, in a slow network', () => {
   it('rejects or returns the primary, and never takes its host for silent', () => {
-    const world = new World(1, { k: K, ...byPriority }, { latencyMs: 50 });
+    const world = new SimulatedGroup(1, { k: K, ...byPriority }, { latencyMs: 50 });
     return world.run(async () => {
       await world.startMany(24);
-      const [primary, standby] = world.hosts();
+      const [primary, standby] = farthest(world);
       await primary.register({ id, data: 2 });
       await standby.register({ id, data: 1 });
       await world.runtime.sleep(31_000);
       for (const timeoutMs of [150, 300, 380]) {
-        await world.found({ fresh: true });
+        await foundByAll(world, { fresh: true });
         const finds = world.all.map((node) =>
           node.find(id, { timeoutMs, maxAgeMs: 0 }).then(
             (contact) => contact?.data,

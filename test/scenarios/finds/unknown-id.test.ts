@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { compareDistance } from '../../../src/base/id/distance.js';
 import type { LookupTrace } from '../../../src/index.js';
 import { idOf, keyOfName } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const K = 20;
@@ -24,7 +24,7 @@ describe('the lookup of an unknown id', () => {
   for (const count of [2, 21, NODES]) {
     context(`among ${count} nodes`, () => {
       it('finds nothing once the k closest nodes have answered, with at most 64 requests', async () => {
-        const nodes = new SimulatedNodes(3, {}, { latencyMs: { min: 5, max: 50 } });
+        const nodes = new SimulatedGroup(3, {}, { latencyMs: { min: 5, max: 50 } });
         await nodes.run(async () => {
           await nodes.startMany(count);
           const hosts = [...nodes.byName.keys()];
@@ -45,11 +45,11 @@ describe('the lookup of an unknown id', () => {
 
   context('when a third of the nodes has crashed', () => {
     it('finds nothing, within 64 requests and the deadline', async () => {
-      const nodes = new SimulatedNodes(4, {}, { latencyMs: { min: 5, max: 50 } });
+      const nodes = new SimulatedGroup(4, {}, { latencyMs: { min: 5, max: 50 } });
       await nodes.run(async () => {
         await nodes.startMany(NODES);
         const hosts = [...nodes.byName.keys()];
-        for (const host of hosts.slice(0, NODES / 3)) nodes.network.crash(host);
+        for (const host of hosts.slice(0, NODES / 3)) nodes.kill(host);
         const alive = hosts.slice(NODES / 3).map((host) => nodes.get(host));
         for (let i = 0; i < LOOKUPS; i++) {
           const asker = alive[nodes.runtime.integer(alive.length)];
@@ -62,7 +62,7 @@ describe('the lookup of an unknown id', () => {
   });
 
   it('rejects with ERR_NO_NODES if no other node is known', async () => {
-    const nodes = new SimulatedNodes(5);
+    const nodes = new SimulatedGroup(5);
     let code: unknown;
     await nodes.run(async () => {
       const alone = await nodes.start('alone');

@@ -2,16 +2,17 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { joinCluster } from '../../../src/cluster/index.js';
 import type { Disgover } from '../../../src/index.js';
-import { ActorNodes, OWNER_FAULTS } from '../../support/actor-nodes.js';
 import { expectCode } from '../../support/expect-code.js';
-import type { NodeOptions } from '../../support/simulated-nodes.js';
+import { fail, OWNER_FAULTS } from '../../support/owner-faults.js';
+import { recordWatch } from '../../support/record-watch.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const name = 'cart-42';
 type Three = [Disgover, Disgover, Disgover];
 
-function world(options: NodeOptions, scenario: (nodes: ActorNodes) => Promise<void>, count = 24) {
-  const nodes = new ActorNodes(1, { replicas: 5, ...options });
+function world(options: StartOptions, scenario: (nodes: SimulatedGroup) => Promise<void>, count = 24) {
+  const nodes = new SimulatedGroup(1, { replicas: 5, ...options });
   return nodes.run(async () => {
     await nodes.startMany(count);
     await nodes.runtime.sleep(40_000);
@@ -19,10 +20,10 @@ function world(options: NodeOptions, scenario: (nodes: ActorNodes) => Promise<vo
   });
 }
 
-const dataOf = (seen: ReturnType<ActorNodes['watch']>) => seen.map(({ contact }) => contact?.data);
+const dataOf = (seen: ReturnType<typeof recordWatch>) => seen.map(({ contact }) => contact?.data);
 
-async function followsEachChange(nodes: ActorNodes, [watcher, a, b]: Three, withinMs = 1_000) {
-  const seen = nodes.watch(watcher, name);
+async function followsEachChange(nodes: SimulatedGroup, [watcher, a, b]: Three, withinMs = 1_000) {
+  const seen = recordWatch(nodes, watcher, name);
   for (const change of [
     () => {},
     () => a.register({ name, data: 1 }),
@@ -61,9 +62,9 @@ describe('watch', () => {
       world({ replicas: 20 }, async (nodes) => {
         const [watcher, host] = nodes.some(2) as Three;
         await host.register({ name, data: 1 });
-        const seen = nodes.watch(watcher, name);
+        const seen = recordWatch(nodes, watcher, name);
         await nodes.runtime.sleep(5_000);
-        const heal = nodes.fail(host, fault);
+        const heal = fail(nodes, host, fault);
         await nodes.runtime.sleep(10_000);
         expect(dataOf(seen)).to.deep.equal([1, undefined]);
         heal();
@@ -75,11 +76,11 @@ describe('watch', () => {
     world(gSet({ path: 'of', leases: true }), async (nodes) => {
       const [watcher, a, b] = nodes.some(3) as Three;
       await a.register({ name, data: { of: ['a'] } });
-      const seen = nodes.watch(watcher, name);
+      const seen = recordWatch(nodes, watcher, name);
       await nodes.runtime.sleep(1_000);
       await b.register({ name, data: { of: ['b'] } });
       await nodes.runtime.sleep(1_000);
-      nodes.fail(a, 'killed');
+      nodes.kill(a);
       await nodes.runtime.sleep(10_000);
       expect(dataOf(seen)).to.deep.equal([{ of: ['a'] }, { of: ['a', 'b'] }, { of: ['b'] }]);
     }));
@@ -89,7 +90,7 @@ describe('watch', () => {
       {},
       async (nodes) => {
         const [watcher, host] = nodes.some(2) as Three;
-        const seen = nodes.watch(watcher, name);
+        const seen = recordWatch(nodes, watcher, name);
         for (let i = 0; i < 60; i++) await nodes.start(`new-${i}`, ['node-0']);
         await nodes.runtime.sleep(10_000);
         await host.register({ name, data: 1 });
@@ -104,9 +105,9 @@ describe('watch', () => {
       const [watcher, node] = nodes.some(2) as Three;
       const watch = watcher.watch(node.id);
       expect((await watch.next()).value?.id).to.equal(node.id);
-      const thaw = nodes.fail(node, 'frozen');
+      const resume = fail(nodes, node, 'paused');
       expect((await watch.next()).value).to.equal(undefined);
-      thaw();
+      resume();
       expect((await watch.next()).value?.id).to.equal(node.id);
     }));
 
@@ -114,9 +115,9 @@ describe('watch', () => {
     world({}, async (nodes) => {
       const host = nodes.any();
       await host.register({ name, data: 1 });
-      const seen = nodes.watch(host, name);
+      const seen = recordWatch(nodes, host, name);
       await nodes.runtime.sleep(1_000);
-      const heal = nodes.fail(host, 'cut off');
+      const heal = fail(nodes, host, 'cut off');
       await Promise.all([host.unregister({ name }).catch(() => {}), nodes.runtime.sleep(15_000)]);
       heal();
       expect(dataOf(seen)).to.deep.equal([1, undefined]);
@@ -129,25 +130,25 @@ describe('watch', () => {
         const [watcher, host] = nodes.some(2) as Three;
         const names = Array.from({ length: 1_500 }, (_, i) => `cart-${i}`);
         await Promise.all(names.map((each) => host.register({ name: each })));
-        const watches = names.map((each) => nodes.watch(watcher, each));
+        const watches = names.map((each) => recordWatch(nodes, watcher, each));
         await nodes.runtime.sleep(10_000);
-        const thaw = nodes.fail(host, 'frozen');
+        const resume = fail(nodes, host, 'paused');
         await nodes.runtime.sleep(10_000);
-        thaw();
+        resume();
         expect(watches.filter((seen) => seen.length !== 2)).to.have.length(0);
       },
       12,
     ));
 
   it('stays with a host that only dials, although round trips take 300 ms @slow', () => {
-    const nodes = new ActorNodes(1, {}, { latencyMs: { min: 135, max: 165 } });
+    const nodes = new SimulatedGroup(1, {}, { latencyMs: { min: 135, max: 165 } });
     return nodes.run(async () => {
       await nodes.startMany(24);
       const page = await nodes.start('page', ['node-0'], { listen: false });
       await nodes.runtime.sleep(40_000);
       await nodes.get('node-5').register({ name, data: 'old' });
       await page.register({ name, data: 'new' });
-      const watches = nodes.all.slice(0, 4).map((watcher) => nodes.watch(watcher, name));
+      const watches = nodes.all.slice(0, 4).map((watcher) => recordWatch(nodes, watcher, name));
       await nodes.runtime.sleep(60_000);
       for (const seen of watches) expect(dataOf(seen)).to.deep.equal(['new']);
     });
@@ -157,7 +158,7 @@ describe('watch', () => {
     world({}, async (nodes) => {
       const [watcher, host] = nodes.some(2) as Three;
       await host.register({ name, data: 1 });
-      for (const watched of [name, 'absent']) nodes.watch(watcher, watched);
+      for (const watched of [name, 'absent']) recordWatch(nodes, watcher, watched);
       await nodes.runtime.sleep(100_000);
       const now = nodes.runtime.now();
       expect([(await watcher.find({ name }))?.data, await watcher.find({ name: 'absent' })]).to.deep.equal([

@@ -3,12 +3,12 @@
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { guarded } from '../../support/spying-transport.js';
 
 describe('a node that has dialled in from a private address', () => {
   it('is dialled at that address once the application has added it', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
       const at = (host: string) => guarded(memory({ network: nodes.network, host, port: 5_000 }));
       const node = await nodes.start('node', [], { transport: at('8.8.8.8') });

@@ -2,13 +2,13 @@
 
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { hostAttested } from '../../support/unattested.js';
 
 describe('nodes that join one seed at the same time', () => {
   /** Resolves to how many others each knows once all have joined, and to the dials that this took. */
   async function join(count: number): Promise<{ known: readonly number[]; dials: number }> {
-    const nodes = new SimulatedNodes(1, {}, { latencyMs: 1 });
+    const nodes = new SimulatedGroup(1, {}, { latencyMs: 1 });
     let [known, dials]: [readonly number[], number] = [[], 0];
     const start = (i: number) => {
       const host = `node-${i}`;

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const NODES = 60;
 const MINUTE = 60_000;
@@ -20,7 +20,7 @@ describe('a node that joins 60 others', () => {
   let sessions = 0;
 
   before(async () => {
-    const nodes = new SimulatedNodes(3, {}, { latencyMs: { min: 5, max: 50 } });
+    const nodes = new SimulatedGroup(3, {}, { latencyMs: { min: 5, max: 50 } });
     const count = async (into: { dials: number; frames: number }, run: () => Promise<unknown>) => {
       const { dials, frames } = nodes.network.counts;
       await run();

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
 import { world } from '../../support/settled-network.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { hostAttested } from '../../support/unattested.js';
 
 describe('a node that has started far from its seed', () => {
@@ -24,7 +24,7 @@ describe('a node that has started far from its seed', () => {
 
 describe('a node that has started near its seed and far from all others', () => {
   it('is found as soon as it says that it has joined, although its neighbours must dial back', async () => {
-    const nodes = new SimulatedNodes(3, {}, { latencyMs: 1 });
+    const nodes = new SimulatedGroup(3, {}, { latencyMs: 1 });
     const start = (host: string, seeds: string[]) =>
       nodes.start(host, seeds, {
         transport: hostAttested(memory({ network: nodes.network, host, port: 1 })),
@@ -89,14 +89,14 @@ describe('a node whose seed is silent while a peer dials it', () => {
   it('knows its neighbours when its start resolves', () =>
     world(async (nodes) => {
       await nodes.start('silent');
-      nodes.network.freeze('silent');
+      const resume = nodes.pause('silent');
       const starting = nodes.start('newcomer', ['silent']);
       await nodes.runtime.sleep(10);
       nodes
         .get('node-0')
         .add({ id: idOf('newcomer'), transport: { type: 'memory', host: 'newcomer', port: 1 } });
       expect((await starting).routing.size).to.be.at.least(20);
-      nodes.network.thaw('silent');
+      resume();
     }));
 });
 
@@ -115,7 +115,7 @@ describe('a seed that is itself starting', () => {
 
   it('is asked again, so that its newcomers leave their island soon after it has joined', () =>
     world(async (nodes) => {
-      const heal = nodes.network.partition(['seed'], ['node-0']);
+      const heal = nodes.cutOff('seed', { from: ['node-0'] });
       await nodes.start('seed', ['node-0']);
       const newcomers = [];
       for (let i = 0; i < 4; i++) newcomers.push(await nodes.start(`newcomer-${i}`, ['seed']));

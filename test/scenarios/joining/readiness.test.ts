@@ -2,12 +2,12 @@
 // What a readiness probe sees of a node that has nothing to do.
 
 import { expect } from 'chai';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const PROBE_MS = 5_000;
 
-const whenIdle = (count: number, scenario: (nodes: SimulatedNodes) => Promise<void>) => {
-  const nodes = new SimulatedNodes(1);
+const whenIdle = (count: number, scenario: (nodes: SimulatedGroup) => Promise<void>) => {
+  const nodes = new SimulatedGroup(1);
   return nodes.run(async () => {
     await nodes.startMany(count);
     await nodes.runtime.sleep(200_000);
@@ -15,7 +15,7 @@ const whenIdle = (count: number, scenario: (nodes: SimulatedNodes) => Promise<vo
   });
 };
 
-async function statesOf(nodes: SimulatedNodes, name: string, forMs: number): Promise<string[]> {
+async function statesOf(nodes: SimulatedGroup, name: string, forMs: number): Promise<string[]> {
   const states: string[] = [];
   for (let ms = 0; ms <= forMs; ms += PROBE_MS, await nodes.runtime.sleep(PROBE_MS))
     states.push(nodes.get(name).state);
@@ -27,7 +27,7 @@ describe('the state of an idle node', () => {
     it(`shows within 35 s that it is cut off from ${count - 1} others, and then that it is back`, () =>
       whenIdle(count, async (nodes) => {
         const others = [...nodes.byName.keys()].filter((name) => name !== 'node-2');
-        const heal = nodes.network.partition(['node-2'], others);
+        const heal = nodes.cutOff('node-2', { from: others });
         expect((await statesOf(nodes, 'node-2', 35_000)).at(-1)).to.equal('isolated');
         heal();
         expect((await statesOf(nodes, 'node-2', 35_000)).at(-1)).to.equal('joined');
@@ -35,10 +35,9 @@ describe('the state of an idle node', () => {
 
   it('stays joined while one peer responds', () =>
     whenIdle(12, async (nodes) => {
-      nodes.network.partition(
-        ['node-2', 'node-11'],
-        [...nodes.byName.keys()].slice(0, 11).filter((name) => name !== 'node-2'),
-      );
+      nodes.cutOff(['node-2', 'node-11'], {
+        from: [...nodes.byName.keys()].slice(0, 11).filter((name) => name !== 'node-2'),
+      });
       expect(new Set(await statesOf(nodes, 'node-2', 60_000))).to.deep.equal(new Set(['joined']));
     }));
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
 import { groups, strangers } from '../../support/one-group.js';
 import { ScriptedSource } from '../../support/scripted-source.js';
-import { addressOf, SimulatedNodes, type StartOptions } from '../../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const SECOND = 1_000;
@@ -11,64 +11,64 @@ const MINUTE = 60 * SECOND;
 const [CROWD, K] = sized([12, 8], [30, 20]);
 const BURST = sized(50, 100);
 
-/** Nodes with latencies of a data centre or two, and how often each host was dialled. */
-class World extends SimulatedNodes {
-  /** When each host was dialled, by its name. */
-  readonly dialled = new Map<string, number[]>();
-
-  constructor(seed: number) {
-    super(seed, { k: K }, { latencyMs: { min: 1, max: 20 } });
-    const { network, runtime } = this;
-    const connect = network.connect.bind(network);
-    network.connect = (from, to, ...rest) => {
-      this.dialled.set(to.host, [...(this.dialled.get(to.host) ?? []), runtime.now()]);
-      return connect(from, to, ...rest);
-    };
-  }
-
-  /** Starts as many, named after `prefix`, within `windowMs`. Resolves when each has started. */
-  startCrowd(
-    prefix: string,
-    count: number,
-    windowMs: number,
-    seeds: readonly string[],
-    options: StartOptions = {},
-  ): Promise<Disgover[]> {
-    return Promise.all(
-      Array.from({ length: count }, async (_, i) => {
-        await this.runtime.sleep(this.runtime.integer(windowMs + 1));
-        return this.start(`${prefix}${i}`, seeds, options);
-      }),
-    );
-  }
-
-  /** Starts a node with these in the place of seeds. */
-  startWith(name: string, ...seeds: NonNullable<StartOptions['seeds']>): Promise<Disgover> {
-    return this.start(name, [], { seeds });
-  }
-
-  /** The most dials of a host within a second. */
-  peak(host: string): number {
-    const times = this.dialled.get(host) ?? [];
-    return Math.max(...times.map((at) => times.filter((other) => other >= at && other < at + SECOND).length));
-  }
-
-  /** Milliseconds until the node has joined; at most `mostMs`. */
-  async joined(node: Disgover, mostMs: number): Promise<number> {
-    const startMs = this.runtime.now();
-    while (node.state !== 'joined' && this.runtime.now() < startMs + mostMs) await this.runtime.sleep(10);
-    expect(node.state).to.equal('joined');
-    return this.runtime.now() - startMs;
-  }
-
-  async expectOneGroup(): Promise<void> {
-    expect(groups(this)).to.equal(1);
-    expect(await strangers(this)).to.deep.equal([]);
-  }
+/** When each host is dialled from now on, by its name. */
+function recordDials(nodes: SimulatedGroup): Map<string, number[]> {
+  const dialled = new Map<string, number[]>();
+  const { network, runtime } = nodes;
+  const connect = network.connect.bind(network);
+  network.connect = (from, to, ...rest) => {
+    dialled.set(to.host, [...(dialled.get(to.host) ?? []), runtime.now()]);
+    return connect(from, to, ...rest);
+  };
+  return dialled;
 }
 
-function world(seed: number, scenario: (world: World) => Promise<void>): Promise<void> {
-  const nodes = new World(seed);
+/** Starts as many, named after `prefix`, within `windowMs`. Resolves when each has started. */
+function startCrowd(
+  nodes: SimulatedGroup,
+  prefix: string,
+  count: number,
+  windowMs: number,
+  seeds: readonly string[],
+  options: StartOptions = {},
+): Promise<Disgover[]> {
+  return Promise.all(
+    Array.from({ length: count }, async (_, i) => {
+      await nodes.runtime.sleep(nodes.runtime.integer(windowMs + 1));
+      return nodes.start(`${prefix}${i}`, seeds, options);
+    }),
+  );
+}
+
+/** Starts a node with these in the place of seeds. */
+function startWith(
+  nodes: SimulatedGroup,
+  name: string,
+  ...seeds: NonNullable<StartOptions['seeds']>
+): Promise<Disgover> {
+  return nodes.start(name, [], { seeds });
+}
+
+/** The most dials of a host within a second. */
+function peakOf(times: readonly number[] = []): number {
+  return Math.max(...times.map((at) => times.filter((other) => other >= at && other < at + SECOND).length));
+}
+
+/** Milliseconds until the node has joined; at most `mostMs`. */
+async function untilJoined(nodes: SimulatedGroup, node: Disgover, mostMs: number): Promise<number> {
+  const startMs = nodes.runtime.now();
+  while (node.state !== 'joined' && nodes.runtime.now() < startMs + mostMs) await nodes.runtime.sleep(10);
+  expect(node.state).to.equal('joined');
+  return nodes.runtime.now() - startMs;
+}
+
+async function expectOneGroup(nodes: SimulatedGroup): Promise<void> {
+  expect(groups(nodes)).to.equal(1);
+  expect(await strangers(nodes)).to.deep.equal([]);
+}
+
+function world(seed: number, scenario: (world: SimulatedGroup) => Promise<void>): Promise<void> {
+  const nodes = new SimulatedGroup(seed, { k: K }, { latencyMs: { min: 1, max: 20 } });
   return nodes.run(() => scenario(nodes), { maxMs: 4 * 60 * MINUTE });
 }
 
@@ -78,76 +78,76 @@ const faultAt = (node: Disgover, host: string) =>
 describe('a group', () => {
   it('forms when all nodes start at once', () =>
     world(1, async (nodes) => {
-      await nodes.startCrowd('n', CROWD, 0, ['n0', 'n1', 'n2']);
+      await startCrowd(nodes, 'n', CROWD, 0, ['n0', 'n1', 'n2']);
       await nodes.runtime.sleep(MINUTE);
-      await nodes.expectOneGroup();
+      await expectOneGroup(nodes);
     }));
 
   it('stays connected when many new nodes join it', () =>
     world(2, async (nodes) => {
-      await nodes.startCrowd('old', CROWD / 2, SECOND, ['old0', 'old1']);
+      await startCrowd(nodes, 'old', CROWD / 2, SECOND, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
-      await nodes.startCrowd('new', CROWD / 2, SECOND, ['old0', 'old1']);
+      await startCrowd(nodes, 'new', CROWD / 2, SECOND, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
-      await nodes.expectOneGroup();
+      await expectOneGroup(nodes);
     }));
 
   it('stays connected when one node joins it', () =>
     world(3, async (nodes) => {
-      await nodes.startCrowd('old', CROWD / 2, SECOND, ['old0', 'old1']);
+      await startCrowd(nodes, 'old', CROWD / 2, SECOND, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
       const newcomer = await nodes.start('new', ['old0', 'old1']);
       expect(newcomer.state).to.equal('joined');
-      await nodes.expectOneGroup();
+      await expectOneGroup(nodes);
     }));
 
   it('stays connected when newcomers outnumber its members', () =>
     world(4, async (nodes) => {
-      await nodes.startCrowd('old', 3, 0, ['old0', 'old1']);
+      await startCrowd(nodes, 'old', 3, 0, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
-      await nodes.startCrowd('new', CROWD, SECOND, ['old0', 'old1', 'new0']);
+      await startCrowd(nodes, 'new', CROWD, SECOND, ['old0', 'old1', 'new0']);
       await nodes.runtime.sleep(MINUTE);
-      await nodes.expectOneGroup();
+      await expectOneGroup(nodes);
     }));
 
   it('merges with another group when one node has seeds in both', () =>
     world(5, async (nodes) => {
-      await nodes.startCrowd('a', sized(4, 8), SECOND, ['a0']);
-      await nodes.startCrowd('b', sized(4, 8), SECOND, ['b0']);
+      await startCrowd(nodes, 'a', sized(4, 8), SECOND, ['a0']);
+      await startCrowd(nodes, 'b', sized(4, 8), SECOND, ['b0']);
       await nodes.runtime.sleep(MINUTE);
       expect(groups(nodes)).to.equal(2);
       await nodes.start('bridge', ['a0', 'b0']);
       await nodes.runtime.sleep(20 * MINUTE);
-      await nodes.expectOneGroup();
+      await expectOneGroup(nodes);
     }));
 
   it('forms at once when two nodes have only each other as seeds', () =>
     world(6, async (nodes) => {
       const [a, b] = await Promise.all([nodes.start('a', ['b']), nodes.start('b', ['a'])]);
-      expect(await nodes.joined(a, 2 * SECOND)).to.be.below(2 * SECOND);
+      expect(await untilJoined(nodes, a, 2 * SECOND)).to.be.below(2 * SECOND);
       expect([a.state, b.state]).to.deep.equal(['joined', 'joined']);
     }));
 
   it(`admits ${BURST} nodes that start within a second with the same two seeds @slow`, () =>
     world(7, async (nodes) => {
-      await nodes.startCrowd('seed', 2, 0, ['seed0', 'seed1']);
+      await startCrowd(nodes, 'seed', 2, 0, ['seed0', 'seed1']);
       await nodes.runtime.sleep(MINUTE);
-      nodes.dialled.clear();
+      const dialled = recordDials(nodes);
       const startMs = nodes.runtime.now();
-      await nodes.startCrowd('n', BURST, SECOND, ['seed0', 'seed1'], { expect: BURST });
+      await startCrowd(nodes, 'n', BURST, SECOND, ['seed0', 'seed1'], { expect: BURST });
       expect(nodes.runtime.now() - startMs).to.be.below(15 * SECOND);
       expect(nodes.all.map(({ state }) => state)).to.deep.equal(nodes.all.map(() => 'joined'));
       expect(groups(nodes)).to.equal(1);
-      for (const seed of ['seed0', 'seed1']) expect(nodes.peak(seed), seed).to.be.at.most(20);
+      for (const seed of ['seed0', 'seed1']) expect(peakOf(dialled.get(seed)), seed).to.be.at.most(20);
     }));
 });
 
 describe('a node that joins', () => {
   it('has joined within a second when one of five seeds is dead and one is silent', () =>
     world(10, async (nodes) => {
-      await nodes.startCrowd('live', 3, 0, ['live0']);
+      await startCrowd(nodes, 'live', 3, 0, ['live0']);
       await nodes.start('silent');
-      nodes.network.freeze('silent');
+      nodes.pause('silent');
       await nodes.runtime.sleep(MINUTE);
       for (let i = 0; i < sized(8, 20); i++) {
         const startMs = nodes.runtime.now();
@@ -163,7 +163,7 @@ describe('a node that joins', () => {
       expect(node.state).to.equal('isolated');
       await nodes.runtime.sleep(30 * MINUTE);
       await nodes.start('a');
-      expect(await nodes.joined(node, 65 * SECOND)).to.be.at.most(65 * SECOND);
+      expect(await untilJoined(nodes, node, 65 * SECOND)).to.be.at.most(65 * SECOND);
     }));
 
   it('finds a seed again that had died and returns with another id', () =>
@@ -171,22 +171,21 @@ describe('a node that joins', () => {
       await nodes.start('seed');
       const node = await nodes.start('n', ['seed']);
       await nodes.get('seed').close();
-      nodes.network.crash('seed');
+      nodes.kill('seed');
       await nodes.runtime.sleep(10 * MINUTE);
       expect(node.state).to.equal('isolated');
-      nodes.network.restart('seed');
       await nodes.start('seed', [], { id: 'YW5vdGhlcg==' });
-      await nodes.joined(node, 65 * SECOND);
+      await untilJoined(nodes, node, 65 * SECOND);
     }));
 
   it('asks a new seed at once, and keeps its routing table when the seeds change later', () =>
     world(13, async (nodes) => {
-      await nodes.startCrowd('old', 4, 0, ['old0']);
+      await startCrowd(nodes, 'old', 4, 0, ['old0']);
       const source = new ScriptedSource([addressOf('dead')]);
-      const node = await nodes.startWith('n', source);
+      const node = await startWith(nodes, 'n', source);
       expect(node.state).to.equal('isolated');
       source.say(addressOf('dead'), addressOf('old1'));
-      expect(await nodes.joined(node, SECOND)).to.be.below(SECOND);
+      expect(await untilJoined(nodes, node, SECOND)).to.be.below(SECOND);
       await nodes.runtime.sleep(MINUTE);
       const { size } = node.routing;
       const left: unknown[] = [];
@@ -211,11 +210,11 @@ describe('a node that joins', () => {
   it('replaces its seeds when setSeeds is called', () =>
     world(17, async (nodes) => {
       await nodes.start('good');
-      const node = await nodes.startWith('n', addressOf('gone'));
+      const node = await startWith(nodes, 'n', addressOf('gone'));
       expect(node.state).to.equal('isolated');
       expect(() => node.setSeeds(['host'])).to.throw('BAD_SEED');
       node.setSeeds([addressOf('good')]);
-      await nodes.joined(node, SECOND);
+      await untilJoined(nodes, node, SECOND);
       expect(node.bootstrap.explain().seeds.map(({ state }) => state)).to.deep.equal(['known']);
     }));
 
@@ -228,16 +227,16 @@ describe('a node that joins', () => {
 
   it('starts from the nodes of its snapshot when its seeds are gone', () =>
     world(16, async (nodes) => {
-      await nodes.startCrowd('old', 6, 0, ['old0']);
+      await startCrowd(nodes, 'old', 6, 0, ['old0']);
       const before = await nodes.start('n', ['old0']);
       await nodes.runtime.sleep(MINUTE);
       const { nodes: known } = before.snapshot();
       await before.close();
       await nodes.get('old0').close();
       nodes.byName.delete('old0');
-      const after = await nodes.startWith('n', addressOf('old0'), ...known);
+      const after = await startWith(nodes, 'n', addressOf('old0'), ...known);
       expect(after.state).to.equal('joined');
-      await nodes.expectOneGroup();
+      await expectOneGroup(nodes);
     }));
 
   it('stays joining until its sources list the expected number of nodes', () =>
@@ -276,12 +275,12 @@ describe('a source of seeds', () => {
     world(20, async (nodes) => {
       await nodes.start('old');
       const source = new ScriptedSource().fail('DNS_TIMEOUT');
-      const node = await nodes.startWith('n', source);
+      const node = await startWith(nodes, 'n', source);
       expect(node.state).to.equal('isolated');
       expect(node.bootstrap.explain().sources[0]?.fault?.code).to.equal('ERR_DNS_TIMEOUT');
       await nodes.runtime.sleep(5 * MINUTE);
       source.say(addressOf('old'));
-      await nodes.joined(node, 61 * SECOND);
+      await untilJoined(nodes, node, 61 * SECOND);
       expect(node.bootstrap.explain().sources[0]).to.include({ name: 'scripted', seeds: 1 });
     }));
 
@@ -289,7 +288,7 @@ describe('a source of seeds', () => {
     world(21, async (nodes) => {
       await nodes.start('old');
       const bad = new ScriptedSource().fail('DNS_NOT_FOUND');
-      const node = await nodes.startWith('n', bad, new ScriptedSource([addressOf('old')]));
+      const node = await startWith(nodes, 'n', bad, new ScriptedSource([addressOf('old')]));
       expect(node.state).to.equal('joined');
       await nodes.runtime.sleep(10 * SECOND);
       expect(bad.reads).to.be.within(2, 10);
@@ -300,17 +299,17 @@ describe('a source of seeds', () => {
   it('that fails later keeps the seeds that it has listed', () =>
     world(22, async (nodes) => {
       const source = new ScriptedSource([addressOf('later')]);
-      const node = await nodes.startWith('n', source);
+      const node = await startWith(nodes, 'n', source);
       source.fail('DNS_TIMEOUT');
       await nodes.runtime.sleep(10 * MINUTE);
       await nodes.start('later');
-      await nodes.joined(node, 65 * SECOND);
+      await untilJoined(nodes, node, 65 * SECOND);
     }));
 
   it('that stays silent delays the start by five seconds', () =>
     world(23, async (nodes) => {
       const startMs = nodes.runtime.now();
-      const node = await nodes.startWith('n', new ScriptedSource());
+      const node = await startWith(nodes, 'n', new ScriptedSource());
       expect(nodes.runtime.now() - startMs).to.be.within(4_900, 5_100);
       expect(node.state).to.equal('isolated');
     }));
@@ -325,7 +324,8 @@ describe('a source of seeds', () => {
           yield { seeds: 'all' } as never;
         },
       };
-      const node = await nodes.startWith(
+      const node = await startWith(
+        nodes,
         'n',
         new ScriptedSource(flood, 'flood'),
         liar,
@@ -345,7 +345,7 @@ describe('a source of seeds', () => {
   it('has no reader left once the node is closed', () =>
     world(25, async (nodes) => {
       const source = new ScriptedSource([addressOf('nobody')]);
-      const node = await nodes.startWith('n', source);
+      const node = await startWith(nodes, 'n', source);
       expect(source.readers).to.equal(1);
       await node.close();
       await nodes.runtime.sleep(SECOND);
@@ -355,7 +355,7 @@ describe('a source of seeds', () => {
 
 describe('a node that `expect: 1` lets start without its seeds', () => {
   it('points to the errors of the seeds, instead of asking for seeds', () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     return nodes.run(async () => {
       const node = await nodes.start('first', ['absent'], { expect: 1 });
       await nodes.runtime.sleep(10_000);

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 import { unattested } from '../../support/unattested.js';
 
@@ -36,9 +36,9 @@ const entityOf = (name: string) => idOf(`entity of ${name}`);
 /** Each registers, each finds what each other registered, and each other itself. Resolves to the trace hash. */
 async function checkEveryPair(
   plan: Plan,
-  startAll: (nodes: SimulatedNodes) => Promise<void>,
+  startAll: (nodes: SimulatedGroup) => Promise<void>,
 ): Promise<string> {
-  const nodes = new SimulatedNodes(1);
+  const nodes = new SimulatedGroup(1);
   const missing: string[] = [];
   await nodes.run(async () => {
     await startAll(nodes);
@@ -58,11 +58,11 @@ async function checkEveryPair(
   return nodes.network.traceHash;
 }
 
-const oneByOne = (plan: Plan) => async (nodes: SimulatedNodes) => {
+const oneByOne = (plan: Plan) => async (nodes: SimulatedGroup) => {
   for (const { name, seeds } of plan) await nodes.start(name, seeds);
 };
 
-const atOnce = (plan: Plan) => async (nodes: SimulatedNodes) => {
+const atOnce = (plan: Plan) => async (nodes: SimulatedGroup) => {
   await Promise.all(plan.map(({ name, seeds }) => nodes.start(name, seeds)));
   // Whose seed was not there yet tries again after at most 1.5 s, then 2.5, then 4.5.
   await nodes.runtime.sleep(10_000);
@@ -123,7 +123,7 @@ describe('a network of few nodes', () => {
 
 describe('nodes whose links show no address', () => {
   it('verify each other with at most one dial in each direction', async () => {
-    const nodes = new SimulatedNodes(1, { k: 2 });
+    const nodes = new SimulatedGroup(1, { k: 2 });
     const count = 12;
     await nodes.run(async () => {
       for (let i = 0; i < count; i++) {

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { withCensus } from '../../support/census.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const GUESTS = 6;
 /** Longer than anything is kept for its time alone. */
@@ -15,7 +15,7 @@ const KEEPS_EXPIRED =
 
 it('the collections of a node do not grow with the number of peers that have come and gone', () =>
   withCensus(async (count) => {
-    const nodes = new SimulatedNodes(3, { k: 4 });
+    const nodes = new SimulatedGroup(3, { k: 4 });
     const counts: ReadonlyMap<string, number>[] = [];
     await nodes.run(
       async () => {
@@ -30,9 +30,8 @@ it('the collections of a node do not grow with the number of peers that have com
           await hosts[1]?.find(own, { fresh: true });
           for (const node of [guest, ...hosts]) await node.unregister(shared);
           // Most leave without a word.
-          if (visit % 3 > 0) nodes.network.crash(name);
-          await guest.close();
-          nodes.byName.delete(name);
+          if (visit % 3 > 0) nodes.kill(name);
+          else await nodes.take(guest).close();
           if (visit % GUESTS > 0) continue;
           await nodes.runtime.sleep(LONG_MS);
           counts.push(count());

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { Disgover, DisgoverError } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { addressOf, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 /** What a node may be doing when it is closed. Each is done again and again, until it is refused. */
@@ -24,7 +24,7 @@ const calls: Record<string, (node: Disgover) => Promise<unknown>> = {
 };
 
 /** A network of five; `entity` is registered at the node `far`. */
-async function grown(nodes: SimulatedNodes): Promise<void> {
+async function grown(nodes: SimulatedGroup): Promise<void> {
   for (const name of ['first', 'second', 'third', 'fourth'])
     await nodes.start(name, name === 'first' ? [] : ['first']);
   await nodes.start('far', ['second']);
@@ -34,7 +34,7 @@ async function grown(nodes: SimulatedNodes): Promise<void> {
 const isClosed = (fault: unknown) => fault instanceof DisgoverError && fault.code === 'ERR_CLOSED';
 
 describe('closing a node', () => {
-  const make = (seed: number) => new SimulatedNodes(seed, {}, { latencyMs: { min: 1, max: 8 } });
+  const make = (seed: number) => new SimulatedGroup(seed, {}, { latencyMs: { min: 1, max: 8 } });
 
   it('leaves no timer or link at any moment of its start and its first lookups', async () => {
     const outcomes = { started: 0, aborted: 0 };

@@ -5,15 +5,22 @@ import { expect } from 'chai';
 import { pino } from 'pino';
 import { actors } from '../../../src/actors/index.js';
 import type { Disgover } from '../../../src/index.js';
-import { amongOwners, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
-import type { NodeOptions, StartOptions } from '../../support/simulated-nodes.js';
+import {
+  amongOwners,
+  claimAll,
+  claimAt,
+  hostRange,
+  namesOf,
+  ownersSeenBy,
+} from '../../support/owner-nodes.js';
+import type { SimulatedGroup, StartOptions } from '../../support/simulated-group.js';
 
 const [DEBUG, INFO, WARN] = [20, 30, 40];
 const HOST = 'observed';
 const leased = { leaseMs: 5_000 };
 
 interface Observed {
-  readonly nodes: OwnerNodes;
+  readonly nodes: SimulatedGroup;
   readonly node: Disgover;
   readonly counted: string[];
   linesAt(level: number): Record<string, unknown>[];
@@ -25,7 +32,7 @@ interface Observed {
 /** Five nodes, of which the last logs with pino. */
 const observe = (
   scenario: (observed: Observed) => Promise<void>,
-  ofAll: NodeOptions = {},
+  ofAll: StartOptions = {},
   own: StartOptions = {},
 ) =>
   amongOwners(
@@ -55,20 +62,20 @@ const observe = (
     { count: 4, replicas: 20, ...ofAll },
   );
 
-const closeAll = (nodes: OwnerNodes, hosts: string[]) =>
+const closeAll = (nodes: SimulatedGroup, hosts: string[]) =>
   Promise.all(hosts.map((host) => nodes.take(host).close()));
 
 describe('a lost claim', () => {
-  const causes: [string, (nodes: OwnerNodes) => unknown, NodeOptions?][] = [
+  const causes: [string, (nodes: SimulatedGroup) => unknown, StartOptions?][] = [
     ['cutOff', (nodes) => nodes.cutOff(HOST)],
-    ['noQuorum', (nodes) => closeAll(nodes, nodes.range(1, 4)), { quorum: 3 }],
-    ['paused', (nodes) => nodes.runtime.setTimer(8_000, nodes.network.startProcess(HOST).pause())],
+    ['noQuorum', (nodes) => closeAll(nodes, hostRange(1, 4)), { quorum: 3 }],
+    ['paused', (nodes) => nodes.runtime.setTimer(8_000, nodes.pause(HOST))],
     ['taken', (nodes) => Promise.all(namesOf(20).map((name) => nodes.get('node-0').register({ name })))],
   ];
   for (const [cause, fault, options] of causes)
     it(`is counted as ${cause}, and twenty of them are logged once`, () =>
       observe(async ({ nodes, counted, linesAt, courseOf, conditions }) => {
-        const [claim] = await nodes.claimAll(HOST, namesOf(20), leased);
+        const [claim] = await claimAll(nodes, HOST, namesOf(20), leased);
         await fault(nodes);
         await nodes.runtime.sleep(15_000);
         expect(counted.filter((name) => name.startsWith('claimLost'))).to.deep.equal(
@@ -83,7 +90,7 @@ describe('a lost claim', () => {
 
   it('is not reported if the application has released it', () =>
     observe(async ({ nodes, linesAt, counted }) => {
-      await (await nodes.claim(HOST, leased)).release();
+      await (await claimAt(nodes, HOST, leased)).release();
       expect([...linesAt(WARN), ...counted.filter((name) => name.startsWith('claim'))]).to.deep.equal([]);
     }));
 });
@@ -96,10 +103,10 @@ describe('the log of a node', () => {
 
   it('names a host that has crashed, and says that its names are taken over', () =>
     observe(async ({ nodes, linesAt }) => {
-      await nodes.claimAll('node-3', namesOf(20), leased);
+      await claimAll(nodes, 'node-3', namesOf(20), leased);
       const peer = nodes.get('node-3').id;
       nodes.kill('node-3');
-      await nodes.claimAll(HOST, namesOf(20), leased);
+      await claimAll(nodes, HOST, namesOf(20), leased);
       expect(linesAt(INFO).filter((line) => line.peer === peer)).to.have.length(1);
       expect(linesAt(WARN)).to.have.length(1);
       expect(linesAt(WARN)[0]).to.include({ condition: 'takeover', peer, address: 'memory://node-3:1' });
@@ -108,10 +115,10 @@ describe('the log of a node', () => {
   it('says for as long as it lasts that the group is below its quorum', () =>
     observe(
       async ({ nodes, courseOf, conditions }) => {
-        await closeAll(nodes, nodes.range(1, 4));
+        await closeAll(nodes, hostRange(1, 4));
         await nodes.runtime.sleep(600_000);
         expect(conditions()).to.include('belowQuorum');
-        await nodes.start('node-1');
+        await nodes.start('node-1', ['node-0']);
         await nodes.runtime.sleep(30_000);
         expect([courseOf('belowQuorum'), conditions()]).to.deep.equal([['begins', 'ends'], []]);
       },
@@ -120,13 +127,13 @@ describe('the log of a node', () => {
 
   it('has a failed find and the peers that do not respond, and a trace does not deny the id', () =>
     observe(async ({ nodes, node, linesAt }) => {
-      nodes.cutOff(HOST, 'node-0');
-      expect(await nodes.ownersSeenBy(HOST)).to.deep.equal(['ERR_LOOKUP_TIMEOUT']);
+      nodes.cutOff([HOST, 'node-0']);
+      expect(await ownersSeenBy(nodes, HOST)).to.deep.equal(['ERR_LOOKUP_TIMEOUT']);
       expect(await node.trace({ name: 'cart-0' }).catch(({ code }) => code)).to.equal('ERR_LOOKUP_TIMEOUT');
       await nodes.runtime.sleep(10_000);
       expect(linesAt(DEBUG).find(({ msg }) => msg === 'findFailed')).to.include({ contactName: 'cart-0' });
       expect(linesAt(WARN).map(({ peer }) => peer)).to.have.members(
-        nodes.range(1, 4).map((host) => nodes.get(host).id),
+        hostRange(1, 4).map((host) => nodes.get(host).id),
       );
     }));
 
@@ -138,7 +145,7 @@ describe('the log of a node', () => {
       observe(async ({ nodes, courseOf, linesAt }) => {
         await nodes.take('node-1').close();
         await nodes.runtime.sleep(downMs);
-        await nodes.start('node-1');
+        await nodes.start('node-1', ['node-0']);
         await nodes.runtime.sleep(120_000);
         expect(courseOf('seedFailing')).to.deep.equal(course);
         const seed = [{ type: 'memory', host: 'node-1', port: 1 }];
@@ -151,7 +158,7 @@ describe('the log of a node', () => {
   it('does not grow with the calls that an isolated host gets', () =>
     observe(async ({ nodes, node, linesAt, conditions }) => {
       const rooms = actors(node, { prefix: 'room/', activate: () => ({}) });
-      await closeAll(nodes, nodes.range(0, 4));
+      await closeAll(nodes, hostRange(0, 4));
       const linesAfterCalls = async () => {
         for (const name of namesOf(45))
           await Promise.all([void rooms.locate(name).catch(() => {}), nodes.runtime.sleep(2_000)]);
@@ -167,9 +174,9 @@ describe('the log of a node', () => {
   ] as const)
     it(`says how the silence of a peer has ended that was cut off for ${cutMs} ms`, () =>
       observe(async ({ nodes, linesAt }) => {
-        await nodes.claim(HOST, leased);
+        await claimAt(nodes, HOST, leased);
         nodes.runtime.setTimer(cutMs, nodes.cutOff('node-3'));
-        await nodes.ownersSeenBy(HOST, ['absent']);
+        await ownersSeenBy(nodes, HOST, ['absent']);
         await nodes.runtime.sleep(130_000);
         expect(linesAt(INFO).find(({ condition }) => condition === 'peerUnresponsive')?.msg).to.match(ending);
       }));
@@ -183,7 +190,7 @@ describe('the log of a node', () => {
         await node.bootstrap.retry();
         heal();
         for (const name of namesOf(30)) {
-          await nodes.ownersSeenBy(HOST, [name]);
+          await ownersSeenBy(nodes, HOST, [name]);
           await nodes.runtime.sleep(5_000);
         }
         expect(courseOf('seedFailing')).to.deep.equal([]);
@@ -207,7 +214,7 @@ describe('the log of a node', () => {
   it('has the error of a listener under `err`', () =>
     observe(async ({ nodes, node, linesAt }) => {
       node.on('nodeAdded', () => Promise.reject(new Error('the database is down')));
-      await nodes.start('late');
+      await nodes.start('late', ['node-0']);
       await nodes.runtime.sleep(5_000);
       expect(linesAt(WARN)[0]).to.nested.include({ 'err.message': 'the database is down' });
     }));
@@ -218,7 +225,7 @@ describe('the log of a node', () => {
         const data = 'x'.repeat(2_500);
         await Promise.all(namesOf(3_000).map((name) => nodes.get('node-0').register({ name, data })));
         expect(conditions()).to.include('storeFull');
-        const claims = namesOf(5).map((name) => nodes.claimAll('node-0', [`new ${name}`]));
+        const claims = namesOf(5).map((name) => claimAll(nodes, 'node-0', [`new ${name}`]));
         const errors = await Promise.all(claims.map((claim) => claim.then(() => '', String)));
         expect(errors.join()).to.match(/CLAIM_UNDECIDED.*heldBytes/);
       },

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { collectGarbage } from '../../support/garbage.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const ENTITIES = 20_000;
 
@@ -16,7 +16,7 @@ function bytesUsed(): number {
 // 100,000: `npm run bench -- memory`. What other tests leave to be collected blurs the figure of so few.
 describe('a node that hosts 20,000 entities', () => {
   it('needs less than 1 KiB for each, and one routing table', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
       const node = await nodes.start('host');
       const before = bytesUsed();

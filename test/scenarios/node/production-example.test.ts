@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { BootstrapSource } from 'disgover';
-import { SimulatedNetwork, VirtualRuntime } from 'disgover/testing';
 import { memory } from 'disgover/transports/memory';
 import { pino } from 'pino';
 import { readConfig } from '../../../examples/production/config.js';
@@ -12,6 +11,7 @@ import { suiteNeeds } from '../../support/needs.js';
 import { readInRoot, root } from '../../support/programs.js';
 import { expectRuleTestsToPass, SCRAPE_MS, Scrapes } from '../../support/scrapes.js';
 import { seed } from '../../support/seed.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 type Host = Awaited<ReturnType<typeof startHost>>;
 
@@ -22,9 +22,9 @@ const ipsOf = (count: number, subnet = 0) =>
 const ENV = { HOST_IP: '10.0.0.1', GROUP: 'shop', SECRET_FILE: 'unused', SEEDS: ipsOf(3).map(seedOf).join() };
 
 /** The example's hosts in virtual time, with clients and a Prometheus. */
-class Group {
-  readonly runtime = new VirtualRuntime({ seed });
-  readonly network = new SimulatedNetwork(this.runtime, { latencyMs: { min: 1, max: 5 } });
+class Deployment {
+  readonly nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 1, max: 5 } });
+  readonly runtime = this.nodes.runtime;
   readonly hosts = new Map<string, Host>();
   readonly scrapes = new Scrapes();
   /** Warnings in the logs, and failed calls. */
@@ -61,7 +61,7 @@ class Group {
   }
 
   async start(ip: string): Promise<void> {
-    const { runtime, network } = this;
+    const { runtime, network } = this.nodes;
     this.targets.add(ip);
     await runtime.sleep(runtime.integer(5_000));
     const config = readConfig({ ...this.#env, HOST_IP: ip });
@@ -69,7 +69,7 @@ class Group {
     const host = await startHost(config, pino(options, { write: (line) => this.problems.push(line) }), {
       transport: memory({ network, host: ip, port: config.nodePort }),
       secret: new Uint8Array(32).map((_, i) => i),
-      runtime,
+      runtime: this.nodes.processOf(ip),
       ...(this.#isOfPods && { seeds: [this.#podList()] }),
     });
     this.hosts.set(ip, host);
@@ -84,7 +84,7 @@ class Group {
     await node.close();
     if (!this.#isOfPods) return;
     await this.runtime.sleep(500);
-    this.network.crash(ip, { silent: true });
+    this.nodes.kill(ip, { silent: true });
     this.targets.delete(ip);
   }
 
@@ -146,7 +146,7 @@ describe('the production example', () => {
     });
 
     it('neither warns nor alerts in a start, a calm hour, and a restart of each machine @slow', async () => {
-      const group = new Group('machines');
+      const group = new Deployment('machines');
       await group.run(async (ips) => {
         await group.runtime.sleep(60 * MINUTE);
         for (const ip of ips) {
@@ -161,7 +161,7 @@ describe('the production example', () => {
     });
 
     it('neither warns nor alerts in a deploy that starts a pod while another one stops @slow', async () => {
-      const group = new Group('pods');
+      const group = new Deployment('pods');
       await group.run(async (old) => {
         let stopped: Promise<void> | undefined;
         for (const [i, ip] of ipsOf(old.length, 1).entries()) {
@@ -177,9 +177,9 @@ describe('the production example', () => {
     });
 
     it('alerts and is not ready below its quorum, and recovers @slow', async () => {
-      const group = new Group('machines');
+      const group = new Deployment('machines');
       await group.run(async (ips) => {
-        const heal = group.network.partition(ips.slice(0, 2), ips.slice(2));
+        const heal = group.nodes.cutOff(ips.slice(0, 2), { from: ips.slice(2) });
         await group.runtime.sleep(4 * MINUTE);
         expect(group.ready).to.have.length(0);
         heal();
@@ -206,12 +206,12 @@ describe('the production example', () => {
 
     for (const [, HOSTS, , QUORUM, failures] of rows)
       it(`runs each actor once after ${failures} of ${HOSTS} hosts are cut off @slow`, async () => {
-        const group = new Group('machines', { HOSTS, QUORUM });
+        const group = new Deployment('machines', { HOSTS, QUORUM });
         await group.run(async (ips) => {
           const [cut, rest] = [ips.slice(0, Number(failures)), ips.slice(Number(failures))];
           const roomsAt = ([ip]: string[]) => (group.hosts.get(ip as string) as Host).rooms;
           expect(await roomsAt(cut).locate('lobby')).to.include({ isMine: true });
-          group.network.partition(cut, rest);
+          group.nodes.cutOff(cut, { from: rest });
           await group.runtime.sleep(45_000);
           expect(roomsAt(cut).counters.active).to.equal(0);
           expect(await roomsAt(rest).locate('lobby')).to.include({ isMine: true });

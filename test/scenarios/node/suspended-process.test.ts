@@ -5,7 +5,7 @@ import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import { signed } from '../../../arbiters/signed.js';
 import { Identity } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const HOUR_MS = 3_600_000;
@@ -15,7 +15,7 @@ const ENTITY = idOf('entity');
 for (const hours of [5, -5]) {
   describe(`a group whose wall clocks jump by ${hours} hours`, () => {
     it('keeps its sessions, registrations and caches, and expires them on time', async () => {
-      const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });
+      const nodes = new SimulatedGroup(1, {}, { latencyMs: 10 });
       await nodes.run(async () => {
         await nodes.startMany(3);
         const [host, guest] = [nodes.get('node-0'), nodes.get('node-1')];
@@ -26,14 +26,14 @@ for (const hours of [5, -5]) {
         await nodes.runtime.sleep(1_000);
         expect(sizeOf(guest, 'sessions')).to.equal(before);
         expect((await guest.find(ENTITY, { fresh: true }))?.id).to.equal(ENTITY);
-        nodes.network.crash('node-0');
+        nodes.kill('node-0');
         await nodes.runtime.sleep(6 * MINUTE_MS);
         expect(await guest.find(ENTITY)).to.equal(undefined);
       });
     });
 
     it('takes timestamps from the new wall clock', async () => {
-      const nodes = new SimulatedNodes(1, { ...lastWriteWins() });
+      const nodes = new SimulatedGroup(1, { ...lastWriteWins() });
       await nodes.run(async () => {
         const node = await nodes.start('node');
         nodes.runtime.shiftClock(hours * HOUR_MS);
@@ -43,7 +43,7 @@ for (const hours of [5, -5]) {
     });
 
     it('still verifies signatures', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       const start = (name: string, seeds: string[] = []) => {
         const identity = Identity.generate();
         return nodes.start(name, seeds, { id: identity.id, identity, ...signed() });
@@ -59,7 +59,7 @@ for (const hours of [5, -5]) {
     });
 
     it('reports times by the new wall clock', async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.start('other');
         const node = await nodes.start('node', ['other']);
@@ -78,14 +78,14 @@ describe('a node whose process was suspended', () => {
     ['does not republish after a small correction of the clock', 1_000, false],
   ] as const) {
     it(what, async () => {
-      const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });
+      const nodes = new SimulatedGroup(1, {}, { latencyMs: 10 });
       await nodes.run(async () => {
         await nodes.startMany(3);
         await nodes.get('node-0').register({ id: ENTITY }, { ttlMs: 15 * MINUTE_MS });
         await nodes.runtime.sleep(MINUTE_MS);
         nodes.runtime.shiftClock(sleptMs);
         await nodes.runtime.sleep(1.5 * MINUTE_MS);
-        nodes.network.crash('node-0');
+        nodes.kill('node-0');
         await nodes.runtime.sleep(13 * MINUTE_MS);
         expect((await nodes.get('node-1').find(ENTITY)) !== undefined).to.equal(isFound);
       });

@@ -2,25 +2,25 @@
 
 import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
-import { ActorNodes } from '../../support/actor-nodes.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { fail } from '../../support/owner-faults.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const NODES = 40;
 const MINUTE = 60_000;
 
-describe('a node that was frozen for half a minute', () => {
+describe('a node that could send nothing for half a minute', () => {
   it('refills its routing table within five minutes', async () => {
-    const nodes = new SimulatedNodes(7, {}, { latencyMs: { min: 5, max: 50 } });
+    const nodes = new SimulatedGroup(7, {}, { latencyMs: { min: 5, max: 50 } });
     await nodes.run(async () => {
       await nodes.startMany(NODES);
       await nodes.runtime.sleep(2 * MINUTE);
       const [name = ''] = [...nodes.byName.keys()].slice(-1);
       const node = nodes.get(name);
       const before = node.routing.size;
-      nodes.network.freeze(name);
+      const heal = nodes.cutOff(name, { way: 'out' });
       await nodes.runtime.sleep(MINUTE / 2);
-      nodes.network.thaw(name);
+      heal();
       await nodes.runtime.sleep(5 * MINUTE);
       expect(node.state).to.equal('joined');
       expect(node.routing.size).to.be.at.least(before - 2);
@@ -30,8 +30,8 @@ describe('a node that was frozen for half a minute', () => {
 
 describe('a frozen holder', () => {
   /** Runs with a function that times a find, after one of the three holders of the name was frozen. */
-  function withFrozenHolder(scenario: (msOf: () => Promise<number>, nodes: ActorNodes) => Promise<void>) {
-    const nodes = new ActorNodes(1, { replicas: 3 }, { latencyMs: 5 });
+  function withFrozenHolder(scenario: (msOf: () => Promise<number>, nodes: SimulatedGroup) => Promise<void>) {
+    const nodes = new SimulatedGroup(1, { replicas: 3 }, { latencyMs: 5 });
     const name = 'cart-42';
     return nodes.run(async () => {
       await nodes.startMany(24);
@@ -40,13 +40,13 @@ describe('a frozen holder', () => {
       const holder = nodes.all.find((node) => sizeOf(node, 'held') > 0) as Disgover;
       const finder = nodes.all.find((node) => node !== host && sizeOf(node, 'held') === 0) as Disgover;
       await finder.find({ name }, { fresh: true, agree: 3 });
-      const thaw = nodes.fail(holder, 'frozen');
+      const resume = fail(nodes, holder, 'paused');
       await scenario(async () => {
         const startedAt = nodes.runtime.now();
         await finder.find({ name }, { fresh: true, agree: 3 });
         return nodes.runtime.now() - startedAt;
       }, nodes);
-      thaw();
+      resume();
     });
   }
 

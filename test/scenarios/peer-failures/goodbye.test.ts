@@ -3,17 +3,15 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
-/** The node makes its keys itself. */
-const WITH_KEY = { id: undefined } as unknown as NodeOptions;
 const FIRST = ['seed', 'second', 'third'];
 const SOON_MS = 100;
 
-const grown = (options: NodeOptions = {}) => new SimulatedNodes(1, options, { latencyMs: 5 });
+const grown = (options: StartOptions = {}) => new SimulatedGroup(1, options, { latencyMs: 5 });
 
 /** Which of the first nodes name the node of that id. */
-const namedBy = (nodes: SimulatedNodes, id: string) =>
+const namedBy = (nodes: SimulatedGroup, id: string) =>
   FIRST.filter((name) =>
     nodes
       .get(name)
@@ -22,7 +20,7 @@ const namedBy = (nodes: SimulatedNodes, id: string) =>
   );
 
 describe('a node that closes', () => {
-  for (const [kind, options] of Object.entries({ 'with a key': WITH_KEY, 'without a key': {} }))
+  for (const [kind, options] of Object.entries({ 'with a key': ID_OF_KEY, 'without a key': {} }))
     it(`${kind} leaves the routing tables of its connected peers`, async () => {
       const nodes = grown(options);
       await nodes.run(async () => {
@@ -54,7 +52,7 @@ describe('a node that closes', () => {
   });
 
   it('differs from an idle node, which stays in the routing tables when its sessions end', async () => {
-    const nodes = grown(WITH_KEY);
+    const nodes = grown(ID_OF_KEY);
     await nodes.run(async () => {
       for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
       await nodes.runtime.sleep(2 * limits.idleMs);

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import type { Contact } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const ENTITY = idOf('entity');
 const [NODES, K] = sized([18, 6], [60, 20]);
 
 /** Starts the nodes, and waits until they know each other. */
-async function grown(nodes: SimulatedNodes): Promise<readonly string[]> {
+async function grown(nodes: SimulatedGroup): Promise<readonly string[]> {
   await nodes.startMany(NODES);
   await nodes.runtime.sleep(10_000);
   return [...nodes.byName.keys()];
@@ -16,7 +16,7 @@ async function grown(nodes: SimulatedNodes): Promise<readonly string[]> {
 
 /** The names of those that do not find the contact that is expected, with what they found. */
 async function deluded(
-  nodes: SimulatedNodes,
+  nodes: SimulatedGroup,
   names: Iterable<string>,
   id: string,
   isRight: (contact: Contact | undefined) => boolean,
@@ -37,7 +37,7 @@ const isAt = (host: string) => (contact: Contact | undefined) =>
   (contact?.transport as { host?: string } | undefined)?.host === host;
 
 describe(`a network of ${NODES} nodes`, () => {
-  const make = (seed: number) => new SimulatedNodes(seed, { k: K }, { latencyMs: { min: 5, max: 50 } });
+  const make = (seed: number) => new SimulatedGroup(seed, { k: K }, { latencyMs: { min: 5, max: 50 } });
 
   context('when a partition into halves has healed', () => {
     it('finds on both sides the entities that were registered during the partition', async () => {
@@ -46,7 +46,7 @@ describe(`a network of ${NODES} nodes`, () => {
       await nodes.run(async () => {
         const names = await grown(nodes);
         const [left, right] = [names.filter((_, i) => i % 2 === 0), names.filter((_, i) => i % 2 === 1)];
-        nodes.network.partition(left, right);
+        nodes.cutOff(left, { from: right });
         await nodes.runtime.sleep(60_000);
         const registering = [left, right].map((side, i) =>
           nodes.get(side[0] as string).register({ id: idOf(`of side ${i}`), data: i }),
@@ -56,7 +56,7 @@ describe(`a network of ${NODES} nodes`, () => {
           ...(await deluded(nodes, left, idOf('of side 0'), (contact) => contact?.data === 0)),
           ...(await deluded(nodes, right, idOf('of side 1'), (contact) => contact?.data === 1)),
         );
-        nodes.network.heal();
+        nodes.heal();
         // Registrations are announced anew every 20 minutes; until then each side has its own holders.
         await nodes.runtime.sleep(25 * 60_000);
         for (const side of [0, 1])
@@ -75,9 +75,7 @@ describe(`a network of ${NODES} nodes`, () => {
       await nodes.run(async () => {
         await grown(nodes);
         const gone = nodes.get('node-7');
-        nodes.network.crash('node-7');
-        await gone.close();
-        nodes.byName.delete('node-7');
+        nodes.kill('node-7');
         await nodes.start('elsewhere', ['node-3'], { id: gone.id });
         await nodes.runtime.sleep(10_000);
         wrong.push(...(await deluded(nodes, nodes.byName.keys(), gone.id, isAt('elsewhere'))));
@@ -108,8 +106,7 @@ describe(`a network of ${NODES} nodes`, () => {
         const names = await grown(nodes);
         const old = await nodes.get('node-1').register({ id: ENTITY, vectorClock: 1 });
         wrong.push(...(await deluded(nodes, names, ENTITY, isAt('node-1'))));
-        nodes.network.crash('node-1');
-        await nodes.get('node-1').close();
+        nodes.kill('node-1');
         await nodes.get('node-2').register({ id: ENTITY, vectorClock: 2 });
         const others = names.filter((name) => name !== 'node-1');
         for (const name of others) if (name !== 'node-2') nodes.get(name).unreachable(old);

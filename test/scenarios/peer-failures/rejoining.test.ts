@@ -9,7 +9,7 @@ import { memory } from '../../../transports/memory/index.js';
 import { idOf, keyOfName } from '../../support/ids.js';
 import { renamed } from '../../support/renamed.js';
 import { seed as SEED } from '../../support/seed.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const SECOND = 1_000;
@@ -35,14 +35,15 @@ interface Member {
   readonly node: Disgover;
 }
 
-class Group extends SimulatedNodes {
+class ShapedNetwork {
+  readonly nodes: SimulatedGroup;
   readonly living: Member[] = [];
   readonly shape: Shape;
   #hosts = 0;
   #lookups = 0;
 
   constructor(seed: number, shape: Shape) {
-    super(seed, { k: shape.k }, { latencyMs: { min: 2, max: 30 } });
+    this.nodes = new SimulatedGroup(seed, { k: shape.k }, { latencyMs: { min: 2, max: 30 } });
     this.shape = shape;
   }
 
@@ -58,12 +59,12 @@ class Group extends SimulatedNodes {
     const spoken = (isMixed ? [['red', 'blue'], ['red'], ['blue']][i % 3] : ['red']) as Kind[];
     // Peers know only one transport of a node that only dials: that of its link.
     const kinds = listen ? spoken : spoken.slice(0, 1);
-    const seed = isTree ? this.hosts[this.runtime.integer(this.living.length || 1)] : 'node-0';
+    const seed = isTree ? this.hosts[this.nodes.runtime.integer(this.living.length || 1)] : 'node-0';
     const type = kinds[0] as Kind;
-    const node = await this.start(host, [], {
+    const node = await this.nodes.start(host, [], {
       id: idOf(name),
       transport: kinds.map((kind) =>
-        renamed(memory({ network: this.network, host, port: PORTS[kind], listen }), kind),
+        renamed(memory({ network: this.nodes.network, host, port: PORTS[kind], listen }), kind),
       ),
       seeds: (i === 0 ? [] : (seeds ?? [seed])).map((at) => `${type}://${at}:${PORTS[type]}`),
     });
@@ -71,27 +72,28 @@ class Group extends SimulatedNodes {
   }
 
   async grow(count: number, withinMs: number, seeds?: readonly string[]): Promise<void> {
-    const later = () => this.runtime.sleep(this.runtime.integer(withinMs)).then(() => this.add(seeds));
+    const later = () =>
+      this.nodes.runtime.sleep(this.nodes.runtime.integer(withinMs)).then(() => this.add(seeds));
     await Promise.all(Array.from({ length: count }, later));
   }
 
-  async kill(host: string, saysGoodbye = false): Promise<void> {
+  async remove(host: string, saysGoodbye = false): Promise<void> {
     const [member] = this.living.splice(this.hosts.indexOf(host), 1);
-    if (!saysGoodbye) this.network.crash(host);
-    await member?.node.close();
+    if (!saysGoodbye) this.nodes.kill(host);
+    else await member?.node.close();
   }
 
   /** Lets each node look up random ids for a while, so that it notices the fault. */
   async work(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= Math.max(10 * SECOND, ms / 6)) {
       for (const { node } of this.living) node.find(idOf(`absent-${this.#lookups++}`)).catch(() => {});
-      await this.runtime.sleep(Math.min(left, Math.max(10 * SECOND, ms / 6)));
+      await this.nodes.runtime.sleep(Math.min(left, Math.max(10 * SECOND, ms / 6)));
     }
   }
 
   /** After `ms`, all nodes look up a key at once. Each must reach the k closest that it can dial. */
   async expectOneNetwork(ms: number): Promise<void> {
-    await this.runtime.sleep(ms);
+    await this.nodes.runtime.sleep(ms);
     const missed = this.living.map(async (finder) => {
       const name = `absent-${this.#lookups++}`;
       const others = this.living
@@ -126,7 +128,7 @@ const SHAPES: readonly Shape[] = [
   ),
 ];
 
-const SPLITS: Record<string, (group: Group) => string[]> = {
+const SPLITS: Record<string, (group: ShapedNetwork) => string[]> = {
   'into halves': ({ hosts }) => hosts.filter((_, i) => i % 2 === 1),
   'of the seed': () => ['node-0'],
   'of one node': ({ hosts }) => hosts.slice(-1),
@@ -134,15 +136,15 @@ const SPLITS: Record<string, (group: Group) => string[]> = {
 
 for (const shape of SHAPES)
   describe(`a group finds itself again: ${JSON.stringify(shape)}`, () => {
-    const story = (title: string, tell: (group: Group) => Promise<void>, size = shape.size) =>
+    const story = (title: string, tell: (group: ShapedNetwork) => Promise<void>, size = shape.size) =>
       it(title, async () => {
-        const group = new Group(SEED + title.length, shape);
+        const group = new ShapedNetwork(SEED + title.length, shape);
         const scenario = async () => {
           for (let i = 0; i < size; i++) await group.add();
-          await group.runtime.sleep(3 * MINUTE);
+          await group.nodes.runtime.sleep(3 * MINUTE);
           await tell(group);
         };
-        await group.run(scenario, { maxMs: 180 * MINUTE });
+        await group.nodes.run(scenario, { maxMs: 180 * MINUTE });
       });
 
     for (const [key, downMs, isSilent] of [
@@ -154,10 +156,9 @@ for (const shape of SHAPES)
       story(
         `when its seed is back with ${key} after ${downMs} ms${isSilent ? ', unnoticed' : ''}`,
         async (group) => {
-          const heal = group.network.partition(isSilent ? ['node-0'] : [], group.hosts.slice(1));
-          await group.kill('node-0');
+          const heal = group.nodes.cutOff(isSilent ? ['node-0'] : [], { from: group.hosts.slice(1) });
+          await group.remove('node-0');
           await group.work(downMs);
-          group.network.restart('node-0');
           await group.add([], 0, key === 'a new key' ? 'new' : 'node-0');
           // The newcomers form an island with the seed.
           await group.grow(isSilent ? 6 : 1, 1, ['node-0']);
@@ -181,7 +182,10 @@ for (const shape of SHAPES)
           story(`20 seconds after a ${how} partition ${split} of ${ms} ms`, async (group) => {
             const side = sideOf(group);
             const rest = group.hosts.filter((host) => !side.includes(host));
-            const heal = how === 'full' ? group.network.partition(side, rest) : group.network.cut(side, rest);
+            const heal =
+              how === 'full'
+                ? group.nodes.cutOff(side, { from: rest })
+                : group.nodes.cutOff(side, { from: rest, way: 'out' });
             await group.work(ms);
             heal();
             await group.expectOneNetwork(20 * SECOND);
@@ -195,10 +199,9 @@ for (const shape of SHAPES)
           const count = isShared ? shape.size : first / 2;
           const all = Array.from({ length: first + 2 * count }, (_, i) => i);
           const sideOf = (i: number) => (i < first ? (i + 1) % 2 : Number(i >= first + count));
-          const heal = group.network.partition(
-            ...[0, 1].map((side) => all.filter((i) => sideOf(i) === side).map((i) => `node-${i}`)),
-          );
-          await group.kill('node-0');
+          const hostsOf = (side: number) => all.filter((i) => sideOf(i) === side).map((i) => `node-${i}`);
+          const heal = group.nodes.cutOff(hostsOf(0), { from: hostsOf(1) });
+          await group.remove('node-0');
           await group.work(MINUTE);
           const seeds = ['node-3', 'node-6'];
           for (const seed of seeds) await group.grow(count, 20 * SECOND, isShared ? seeds : [seed]);
@@ -220,20 +223,20 @@ for (const shape of SHAPES)
 
     story('after half of its nodes have gone', async (group) => {
       // With a small k, killed nodes can fill a whole reply until their neighbours check them.
-      for (const host of group.hosts.filter((_, i) => i % 2 === 1)) await group.kill(host, shape.k < 20);
+      for (const host of group.hosts.filter((_, i) => i % 2 === 1)) await group.remove(host, shape.k < 20);
       await group.expectOneNetwork(30 * SECOND);
     });
   });
 
 it('a seed gets about 5 requests a second from an idle group of any size', async () => {
-  const group = new Group(SEED, { size: sized(120, 200), k: 8 });
-  await group.run(async () => {
+  const group = new ShapedNetwork(SEED, { size: sized(120, 200), k: 8 });
+  await group.nodes.run(async () => {
     for (let i = 0; i < group.shape.size; i++) await group.add();
-    await group.runtime.sleep(3 * MINUTE);
-    const { byKind } = group.network.trafficOf('node-0');
+    await group.nodes.runtime.sleep(3 * MINUTE);
+    const { byKind } = group.nodes.network.trafficOf('node-0');
     const replies = () => (byKind[Frame.pong] ?? 0) + (byKind[Frame.nodes] ?? 0);
     const before = replies();
-    await group.runtime.sleep(2 * MINUTE);
+    await group.nodes.runtime.sleep(2 * MINUTE);
     expect((replies() - before) / 120).to.be.within(3, 7);
   });
 });

@@ -3,20 +3,20 @@
 import { expect } from 'chai';
 import { Identity } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const SEED = 5;
 const OTHERS = ['a', 'b', 'c'];
 
 describe('a node that restarts at its address', () => {
-  const world = () => new SimulatedNodes(SEED, {}, { latencyMs: 5 });
+  const world = () => new SimulatedGroup(SEED, {}, { latencyMs: 5 });
 
-  const start = async (nodes: SimulatedNodes) => {
+  const start = async (nodes: SimulatedGroup) => {
     for (const name of OTHERS) await nodes.start(name, name === 'a' ? [] : ['a']);
   };
 
   /** What the others have of the nodes at `host`. */
-  const known = (nodes: SimulatedNodes, host: string) =>
+  const known = (nodes: SimulatedGroup, host: string) =>
     OTHERS.map((name) =>
       nodes
         .get(name)
@@ -30,9 +30,7 @@ describe('a node that restarts at its address', () => {
       await start(nodes);
       for (let i = 0; i < 12; i++) {
         if (i > 0) {
-          nodes.network.crash('restarted');
-          await nodes.get('restarted').close();
-          nodes.network.restart('restarted');
+          nodes.kill('restarted');
         }
         await nodes.start('restarted', ['a'], { id: idOf(`restart ${i}`) });
       }

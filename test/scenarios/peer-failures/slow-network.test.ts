@@ -1,13 +1,13 @@
 // @slow
 
 import { expect } from 'chai';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const MINUTE = 60_000;
 
 describe('a slow network', () => {
   it('answers every ping, although its constant round trip exceeds the minimum timeout', async () => {
-    const nodes = new SimulatedNodes(1, {}, { latencyMs: 300 });
+    const nodes = new SimulatedGroup(1, {}, { latencyMs: 300 });
     await nodes.run(async () => {
       const first = await nodes.start('first');
       const second = await nodes.start('second', ['first']);
@@ -17,7 +17,7 @@ describe('a slow network', () => {
 
   for (const count of [2, 20])
     it(`keeps ${count} nodes connected when the latency suddenly rises`, async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.startMany(count);
         const [asked, asker] = [nodes.get('node-0'), nodes.get('node-1')];

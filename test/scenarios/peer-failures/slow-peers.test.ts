@@ -3,22 +3,25 @@
 import { expect } from 'chai';
 import { joinCluster } from '../../../src/cluster/index.js';
 import type { ClaimResult, Disgover } from '../../../src/index.js';
-import { amongOwners, areMine, namesOf, OwnerNodes } from '../../support/owner-nodes.js';
+import {
+  amongOwners,
+  areMine,
+  claimAll,
+  hostRange,
+  namesOf,
+  ownersSeenBy,
+} from '../../support/owner-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
-function slowDown({ network }: OwnerNodes, host: unknown, roundTripMs: number) {
-  network.latencyMs = (random, from, to) =>
-    2 + 6 * random() + (from === host || to === host ? roundTripMs / 2 : 0);
-}
-
-async function closeAndDrain(nodes: OwnerNodes) {
+async function closeAndDrain(nodes: SimulatedGroup) {
   await nodes.close();
   await nodes.runtime.sleep(10_000);
 }
 
 /** Five hosts stand by for one job, and its owner turns slow. Returns the longest time without an owner. */
 async function longestGapMs(seed: number, roundTripMs: number): Promise<number> {
-  const nodes = new OwnerNodes(seed, {}, { latencyMs: { min: 2, max: 8 } });
+  const nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 2, max: 8 } });
   const claims: ClaimResult[] = [];
   async function standBy(node: Disgover, data: string) {
     for (let turn = 0; turn < 100; turn++) {
@@ -29,10 +32,10 @@ async function longestGapMs(seed: number, roundTripMs: number): Promise<number> 
   }
   let [gapMs, longestMs] = [0, 0];
   await nodes.run(async () => {
-    for (const host of nodes.range(0, 5)) await nodes.start(host, nodes.range(0, 5));
+    for (const host of hostRange(0, 5)) await nodes.start(host, hostRange(0, 5));
     for (const [host, node] of nodes.byName) standBy(node, host).catch(() => {});
     await nodes.runtime.sleep(20_000);
-    slowDown(nodes, claims[0]?.contact.data, roundTripMs);
+    nodes.slowDown(claims[0]?.contact.data as string, roundTripMs);
     for (let step = 0; step < 900; step++) {
       await nodes.runtime.sleep(100);
       const owners = claims.filter(({ lost }) => !lost.aborted).length;
@@ -56,9 +59,9 @@ describe('an owner whose network turns slow', () => {
   it('blocks none of the many names that it has lost', () =>
     amongOwners(
       async (nodes) => {
-        await nodes.claimAll('node-4', namesOf(10), { leaseMs: 5_000 });
-        slowDown(nodes, 'node-4', 2_400);
-        const claims = await nodes.claimAll('node-1', namesOf(10), { wait: true, timeoutMs: 24_000 });
+        await claimAll(nodes, 'node-4', namesOf(10), { leaseMs: 5_000 });
+        nodes.slowDown('node-4', 2_400);
+        const claims = await claimAll(nodes, 'node-1', namesOf(10), { wait: true, timeoutMs: 24_000 });
         expect(areMine(claims)).to.deep.equal([true]);
         await closeAndDrain(nodes);
       },
@@ -72,7 +75,7 @@ describe('a healthy peer that is far away', () => {
       amongOwners(
         async (nodes) => {
           const [cluster] = await Promise.all(nodes.all.map((node) => joinCluster(node)));
-          slowDown(nodes, 'node-4', roundTripMs);
+          nodes.slowDown('node-4', roundTripMs);
           await nodes.runtime.sleep(30_000);
           for (let step = 0; step < 300; step++) {
             await nodes.runtime.sleep(200);
@@ -85,13 +88,13 @@ describe('a healthy peer that is far away', () => {
     it(`withdraws its name when it closes, at ${roundTripMs} ms`, () =>
       amongOwners(
         async (nodes) => {
-          slowDown(nodes, 'far', roundTripMs);
+          nodes.slowDown('far', roundTripMs);
           const far = await nodes.start('far', ['node-0'], { listen: false, id: undefined as never });
           await far.register({ name: 'cart-0', data: 'far' });
           await nodes.runtime.sleep(70_000);
           await far.close();
           await nodes.runtime.sleep(60_000);
-          expect(await nodes.ownersSeenBy('node-1')).to.deep.equal([undefined]);
+          expect(await ownersSeenBy(nodes, 'node-1')).to.deep.equal([undefined]);
         },
         { count: 9, replicas: 20 },
       ));

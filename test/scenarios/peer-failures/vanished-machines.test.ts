@@ -1,12 +1,15 @@
 // @slow
 
 import { expect } from 'chai';
-import { amongOwners, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
-
-function vanish(nodes: OwnerNodes, host: string) {
-  nodes.network.crash(host, { silent: true });
-  void nodes.take(host).close({ timeoutMs: 0 });
-}
+import {
+  amongOwners,
+  byDistance,
+  claimAt,
+  hostRange,
+  namesOf,
+  ownersSeenBy,
+} from '../../support/owner-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('beside a machine that has vanished', () => {
   for (const [count, replicas] of [
@@ -14,7 +17,7 @@ describe('beside a machine that has vanished', () => {
     [8, 20],
     [24, 3],
   ] as const) {
-    const calls: Record<string, (nodes: OwnerNodes, host: string) => Promise<unknown>> = {
+    const calls: Record<string, (nodes: SimulatedGroup, host: string) => Promise<unknown>> = {
       'a new name': (nodes, host) => nodes.get(host).register({ name: 'cart-0' }),
       'its former name': (nodes, host) => nodes.get(host).register({ name: 'billing', data: 'new' }),
       "a script's name": async (nodes, host) =>
@@ -26,10 +29,10 @@ describe('beside a machine that has vanished', () => {
       it(`registering ${what} takes under two seconds, among ${count} nodes`, () =>
         amongOwners(
           async (nodes) => {
-            const [gone, host] = [nodes.byDistance()[0], nodes.byDistance().at(-1)] as [string, string];
+            const [gone, host] = [byDistance(nodes)[0], byDistance(nodes).at(-1)] as [string, string];
             await nodes.get(gone).register({ name: 'billing', data: 'old' });
             await nodes.runtime.sleep(100_000);
-            vanish(nodes, gone);
+            nodes.kill(gone, { silent: true });
             expect(await nodes.msOf(call(nodes, host))).to.be.below(2_000);
           },
           { count, replicas },
@@ -47,10 +50,10 @@ describe('beside a machine that has vanished', () => {
           return nodes.network.counts.frames - before;
         }
         const usual = await framesOfClaim('first');
-        for (const host of nodes.range(3, 6)) {
-          await nodes.start(host);
+        for (const host of hostRange(3, 6)) {
+          await nodes.start(host, ['node-0']);
           await nodes.runtime.sleep(100_000);
-          vanish(nodes, host);
+          nodes.kill(host, { silent: true });
         }
         await nodes.runtime.sleep(25 * 3_600_000);
         expect(await framesOfClaim('second')).to.be.at.most(usual);
@@ -69,15 +72,15 @@ describe('the last host with expect: 1, after all other machines have vanished',
     it(`takes the job over, keeps its lease, and reports absent names, in a former group of ${count}`, () =>
       amongOwners(
         async (nodes) => {
-          await nodes.claim('node-0', { leaseMs: 5_000 });
+          await claimAt(nodes, 'node-0', { leaseMs: 5_000 });
           await nodes.get('node-1').claim({ name: 'without a lease' });
-          const claiming = nodes.claim('node-1', { leaseMs: 5_000, wait: true, timeoutMs: 150_000 });
+          const claiming = claimAt(nodes, 'node-1', { leaseMs: 5_000, wait: true, timeoutMs: 150_000 });
           await nodes.runtime.sleep(5_000);
-          for (const host of ['node-0', ...nodes.range(2, count)]) vanish(nodes, host);
+          for (const host of ['node-0', ...hostRange(2, count)]) nodes.kill(host, { silent: true });
           const claim = await claiming;
           await nodes.runtime.sleep(60_000);
           expect(claim.stillOwns()).to.equal(true);
-          expect(await nodes.ownersSeenBy('node-1', ['absent'])).to.deep.equal([undefined]);
+          expect(await ownersSeenBy(nodes, 'node-1', ['absent'])).to.deep.equal([undefined]);
         },
         { count, replicas, expect: 1 },
       ));
@@ -92,8 +95,8 @@ describe('after most machines have vanished', () => {
     it(`a new lease of ${laterMs} ms is renewed beside an earlier one of ${earlierMs} ms`, () =>
       amongOwners(
         async (nodes) => {
-          const earlier = await nodes.claim('node-0', earlierMs && { leaseMs: earlierMs });
-          for (const host of nodes.range(2, 5)) vanish(nodes, host);
+          const earlier = await claimAt(nodes, 'node-0', earlierMs && { leaseMs: earlierMs });
+          for (const host of hostRange(2, 5)) nodes.kill(host, { silent: true });
           const later = await nodes.get('node-0').claim({ name: 'later' }, { leaseMs: laterMs, wait: true });
           await nodes.runtime.sleep(200_000);
           expect([earlier.stillOwns(), later.stillOwns()]).to.deep.equal([earlierMs === undefined, true]);

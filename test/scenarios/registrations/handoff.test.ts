@@ -8,7 +8,7 @@ import type { Disgover } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf, keyOfName } from '../../support/ids.js';
 import { overheard } from '../../support/overheard.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const K = 4;
@@ -32,7 +32,7 @@ function isHolding(node: Disgover): boolean {
 }
 
 /** A name whose node will be among the closest to the entity; default the closest. */
-function nameNear({ byName }: SimulatedNodes, place = 1): string {
+function nameNear({ byName }: SimulatedGroup, place = 1): string {
   for (let i = 0; ; i++) {
     const name = `new-${i}`;
     if (
@@ -46,14 +46,14 @@ function nameNear({ byName }: SimulatedNodes, place = 1): string {
 }
 
 /** Each node looks for the entity in each way. */
-function findsAtAll({ all }: SimulatedNodes) {
+function findsAtAll({ all }: SimulatedGroup) {
   return all.flatMap((node) => [{}, { fresh: true }, { agree: 3 }].map((how) => node.find(id, how)));
 }
 
 describe('a contact whose holders change', () => {
   /** The host of the entity is not among the nodes closest to it. */
-  const world = async (scenario: (nodes: SimulatedNodes) => Promise<void>) => {
-    const nodes = new SimulatedNodes(1, { k: K, concurrency: 3 }, { latencyMs: 5 });
+  const world = async (scenario: (nodes: SimulatedGroup) => Promise<void>) => {
+    const nodes = new SimulatedGroup(1, { k: K, concurrency: 3 }, { latencyMs: 5 });
     await nodes.run(
       async () => {
         await nodes.startMany(NODES);
@@ -67,10 +67,10 @@ describe('a contact whose holders change', () => {
     );
   };
 
-  const holdersOf = (nodes: SimulatedNodes) =>
+  const holdersOf = (nodes: SimulatedGroup) =>
     closest(Array.from(nodes.byName).flatMap(([name, node]) => (isHolding(node) ? [name] : [])));
 
-  const stop = async (nodes: SimulatedNodes, name: string) => {
+  const stop = async (nodes: SimulatedGroup, name: string) => {
     await nodes.get(name).close();
     nodes.byName.delete(name);
   };
@@ -103,7 +103,7 @@ describe('a contact whose holders change', () => {
       const name = nameNear(nodes);
       await nodes.start(name, ['node-0']);
       await nodes.runtime.sleep(SOON_MS);
-      nodes.network.crash('host');
+      nodes.kill('host');
       await nodes.runtime.sleep(48 * MINUTE);
       expect(isHolding(nodes.get(name))).to.equal(true);
       await nodes.runtime.sleep(4 * MINUTE);
@@ -113,10 +113,7 @@ describe('a contact whose holders change', () => {
   it('is not handed over by a holder that has missed its withdrawal', () =>
     world(async (nodes) => {
       const [first, ...others] = holdersOf(nodes) as [string, ...string[]];
-      const heal = nodes.network.partition(
-        [first],
-        [...nodes.byName.keys()].filter((name) => name !== first),
-      );
+      const heal = nodes.cutOff(first, { from: [...nodes.byName.keys()].filter((name) => name !== first) });
       await nodes.get('host').unregister(id);
       heal();
       expect(holdersOf(nodes)).to.deep.equal([first]);
@@ -185,21 +182,21 @@ describe('a contact whose holders change', () => {
 
   it('is found after all other nodes were replaced within a minute while its host was frozen', () =>
     world(async (nodes) => {
-      nodes.network.freeze('host');
+      const resume = nodes.pause('host');
       for (let i = 0; i < NODES; i++) {
         await stop(nodes, `node-${i}`);
         await nodes.start(`again-${i}`, [...nodes.byName.keys()].filter((name) => name !== 'host').slice(-3));
         await nodes.runtime.sleep(2_500);
       }
-      nodes.network.thaw('host');
+      resume();
       await nodes.runtime.sleep(30_000);
       expect((await nodes.get('again-7').find(id))?.data).to.equal('here');
     }));
 });
 
 describe('a node that meets a running group', () => {
-  const inGroup = (scenario: (nodes: SimulatedNodes, handedOver: HandedOver[]) => Promise<void>) => {
-    const nodes = new SimulatedNodes(1, { k: 8 }, { latencyMs: 5 });
+  const inGroup = (scenario: (nodes: SimulatedGroup, handedOver: HandedOver[]) => Promise<void>) => {
+    const nodes = new SimulatedGroup(1, { k: 8 }, { latencyMs: 5 });
     const handedOver: HandedOver[] = [];
     return nodes.run(async () => {
       for (let i = 0; i < 12; i++) {
@@ -225,11 +222,11 @@ describe('a node that meets a running group', () => {
 
   it('sends the group the replicas that it got while it was alone', () =>
     inGroup(async (nodes, handedOver) => {
-      const heal = nodes.network.partition(['loner', 'client'], [...nodes.byName.keys()]);
+      const heal = nodes.cutOff(['loner', 'client'], { from: [...nodes.byName.keys()] });
       await nodes.start('loner', ['node-0']);
       const client = await nodes.start('client', ['loner'], { listen: false });
       await client.register({ id, data: 'here' });
-      nodes.network.freeze('client');
+      nodes.pause('client');
       heal();
       await nodes.runtime.sleep(MINUTE);
       expect(handedOver.map(({ contact }) => contact.id)).to.include(id);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const id = idOf('actor');
 /** Long enough for a node that reaches no other to know none. */
@@ -13,7 +13,7 @@ describe('a name that another node takes over', () => {
   /** Two nodes among eight of which each name has two holders, so that those that ask hold nothing. */
   const run = async (scenario: (before: Disgover, after: Disgover) => Promise<void>) => {
     for (let seed = 1; seed <= 5; seed++) {
-      const nodes = new SimulatedNodes(seed, { k: 2 });
+      const nodes = new SimulatedGroup(seed, { k: 2 });
       await nodes.run(async () => {
         await nodes.startMany(8);
         await scenario(nodes.get('node-1'), nodes.get('node-0'));
@@ -33,7 +33,7 @@ describe('a name that another node takes over', () => {
     }));
 
   it('is not found once both hosts have unregistered it, for each of 12 names', async () => {
-    const nodes = new SimulatedNodes(1, { k: 2 });
+    const nodes = new SimulatedGroup(1, { k: 2 });
     await nodes.run(async () => {
       await nodes.startMany(8);
       const [after, before] = nodes.all as [Disgover, Disgover];
@@ -58,7 +58,7 @@ describe('a name that another node takes over', () => {
         expect((await node.find(id, { fresh: true }))?.data).to.equal('after');
     }));
   it('is found at the new host by all nodes half a minute later', async () => {
-    const nodes = new SimulatedNodes(1, { k: 2 });
+    const nodes = new SimulatedGroup(1, { k: 2 });
     await nodes.run(async () => {
       await nodes.startMany(8);
       const [after, before, ...others] = nodes.all as [Disgover, Disgover, ...Disgover[]];
@@ -72,7 +72,7 @@ describe('a name that another node takes over', () => {
   });
 
   it('is found at the new host at once by peers of the old host, when that is killed', async () => {
-    const nodes = new SimulatedNodes(1, { k: 2 });
+    const nodes = new SimulatedGroup(1, { k: 2 });
     await nodes.run(async () => {
       await nodes.startMany(8);
       const [after, before, ...others] = nodes.all as [Disgover, Disgover, ...Disgover[]];
@@ -83,8 +83,7 @@ describe('a name that another node takes over', () => {
         Promise.all(asking.flatMap((node) => names.map(async (name) => (await node.find(name))?.data)));
       for (const name of names) await before.register({ id: name, data: 'before' });
       expect(await findAll()).to.not.include('after');
-      nodes.network.crash('node-1');
-      await before.close();
+      nodes.kill('node-1');
       await nodes.runtime.sleep(SETTLED_MS);
       await Promise.all(names.map((name) => after.register({ id: name, data: 'after' })));
       expect(await findAll()).to.not.include('before');
@@ -94,18 +93,18 @@ describe('a name that another node takes over', () => {
 
 describe('a name that is registered again before its holders have received its withdrawal', () => {
   it('is found at the holders once the partition heals', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
       await nodes.startMany(3);
       const host = nodes.get('node-1');
       await host.register({ id, data: 'first' });
-      nodes.network.partition(['node-1'], ['node-0', 'node-2']);
+      nodes.cutOff('node-1', { from: ['node-0', 'node-2'] });
       await nodes.runtime.sleep(ALONE_MS);
       await host.unregister(id);
       await host.register({ id, data: 'second' });
       const left = host.snapshot().collections.find(({ name }) => name === 'withdrawals');
       expect(left?.size).to.equal(0);
-      nodes.network.heal();
+      nodes.heal();
       await nodes.runtime.sleep(60_000);
       for (const node of nodes.all) expect((await node.find(id, { fresh: true }))?.data).to.equal('second');
     });

@@ -8,7 +8,7 @@ import { canonicalText, compareText } from '../../../src/plugin.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf, keyOfName } from '../../support/ids.js';
 import { rewriting } from '../../support/overheard.js';
-import { type NodeOptions, SimulatedNodes, type StartOptions } from '../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 import { sizeOf } from '../../support/size-of.js';
 
@@ -17,7 +17,7 @@ const id = idOf('billing');
 const billing = { id, data: { priority: 5 } };
 
 const priorityOf = ({ data }: Contact) => (data as { priority?: number } | undefined)?.priority ?? 0;
-const byPriority: NodeOptions = {
+const byPriority: StartOptions = {
   arbiter(incumbent, candidate) {
     if (incumbent === undefined) return candidate;
     const lead = priorityOf(incumbent) - priorityOf(candidate);
@@ -25,7 +25,7 @@ const byPriority: NodeOptions = {
     return order < 0 ? candidate : incumbent;
   },
 };
-const arbiters: Readonly<Record<string, NodeOptions>> = {
+const arbiters: Readonly<Record<string, StartOptions>> = {
   'the default arbiter': {},
   'an arbiter by priority': byPriority,
   'a counter that is never raised': {
@@ -37,11 +37,11 @@ const arbiters: Readonly<Record<string, NodeOptions>> = {
 
 /** Some nodes and a host. Two more nodes hear of a withdrawal than of a registration. */
 function world(
-  options: NodeOptions,
-  scenario: (nodes: SimulatedNodes) => Promise<void>,
+  options: StartOptions,
+  scenario: (nodes: SimulatedGroup) => Promise<void>,
   host?: StartOptions,
 ) {
-  const nodes = new SimulatedNodes(3, { k: K, ...options }, { latencyMs: { min: 1, max: 20 } });
+  const nodes = new SimulatedGroup(3, { k: K, ...options }, { latencyMs: { min: 1, max: 20 } });
   return nodes.run(async () => {
     await nodes.startMany(sized(8, 12));
     await nodes.start('host', ['node-0'], host);
@@ -50,18 +50,18 @@ function world(
   });
 }
 
-async function foundByAll(nodes: SimulatedNodes): Promise<unknown[]> {
+async function foundByAll(nodes: SimulatedGroup): Promise<unknown[]> {
   const found = await Promise.all(nodes.all.map((node) => node.find(id, { fresh: true })));
   return [...new Set(found.map((contact) => contact && priorityOf(contact)))];
 }
 
 /** The names of the nodes, closest to the contact first. */
-function closest({ byName }: SimulatedNodes): string[] {
+function closest({ byName }: SimulatedGroup): string[] {
   const named = Array.from(byName.keys(), (name) => ({ name, key: keyOfName(name) }));
   return closestOf(keyOfName('billing'), named, named.length).map(({ name }) => name);
 }
 
-async function restart(nodes: SimulatedNodes, name: string, options: StartOptions = {}): Promise<Disgover> {
+async function restart(nodes: SimulatedGroup, name: string, options: StartOptions = {}): Promise<Disgover> {
   await nodes.get('host').close();
   nodes.byName.delete('host');
   return nodes.start(name, ['node-0'], options);
@@ -166,7 +166,7 @@ describe('a contact that its host withdraws and registers again', () => {
     world(byPriority, async (nodes) => {
       await nodes.get('host').register(billing);
       const [deaf, ...others] = closest(nodes) as [string, string, ...string[]];
-      const heal = nodes.network.partition([deaf], others);
+      const heal = nodes.cutOff(deaf, { from: others });
       await nodes.get('host').unregister(id);
       heal();
       const asker = nodes.get(others[0]);
@@ -186,7 +186,7 @@ describe('a contact that its host withdraws and registers again', () => {
     }));
 
   /** Registers after a restart, at holders that ignore version 0 as an earlier release does. */
-  async function registerAtReleased(nodes: SimulatedNodes, lastTombstone?: number) {
+  async function registerAtReleased(nodes: SimulatedGroup, lastTombstone?: number) {
     const withdrawn = await nodes.get('host').register(billing);
     const marked = new Set<string>();
     const transport = rewriting(memory({ network: nodes.network, host: 'host', port: 1 }), (message) => {

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Contact, Displacement } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const SEED = 11;
@@ -14,8 +14,8 @@ const [MANY, K] = sized([12, 8], [30, 20]);
 describe('an id that is registered again without a clock', () => {
   for (const count of [5, MANY]) {
     context(`in a network of ${count} nodes`, () => {
-      const world = () => new SimulatedNodes(SEED, { k: K }, { latencyMs: { min: 1, max: 20 } });
-      const found = async (nodes: SimulatedNodes) => {
+      const world = () => new SimulatedGroup(SEED, { k: K }, { latencyMs: { min: 1, max: 20 } });
+      const found = async (nodes: SimulatedGroup) => {
         const contacts = await Promise.all(nodes.all.map((node) => node.find(id, { fresh: true })));
         return [...new Set(contacts.map((contact) => JSON.stringify(contact?.data)))];
       };
@@ -91,7 +91,7 @@ describe('an id that is registered again without a clock', () => {
     ['b', 'a'],
   ] as const) {
     it(`emits displaced once, at the old host only, when "${from}" moves as "${to}" to a new node`, async () => {
-      const nodes = new SimulatedNodes(SEED, {}, { latencyMs: { min: 1, max: 20 } });
+      const nodes = new SimulatedGroup(SEED, {}, { latencyMs: { min: 1, max: 20 } });
       await nodes.run(async () => {
         await nodes.startMany(3);
         const own = await nodes.get('node-1').register({ id, data: from });
@@ -107,7 +107,7 @@ describe('an id that is registered again without a clock', () => {
   }
 
   it('emits displaced at its old host, and no conflict at any node', async () => {
-    const nodes = new SimulatedNodes(SEED);
+    const nodes = new SimulatedGroup(SEED);
     await nodes.run(async () => {
       await nodes.startMany(5);
       const displaced: Displacement[] = [];

@@ -1,16 +1,16 @@
 // @slow
 
 import { expect } from 'chai';
-import { ActorNodes } from '../../support/actor-nodes.js';
 import { expectCode } from '../../support/expect-code.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
-const held = (nodes: ActorNodes) => nodes.all.reduce((sum, node) => sum + sizeOf(node, 'held'), 0);
+const held = (nodes: SimulatedGroup) => nodes.all.reduce((sum, node) => sum + sizeOf(node, 'held'), 0);
 const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `cart-${i}`);
 
 describe('the option replicas', () => {
   it('sets how many nodes hold an entity, also after one of them has closed', () => {
-    const nodes = new ActorNodes(1, { replicas: 3 });
+    const nodes = new SimulatedGroup(1, { replicas: 3 });
     return nodes.run(async () => {
       await nodes.startMany(24);
       await nodes.runtime.sleep(40_000);
@@ -25,7 +25,7 @@ describe('the option replicas', () => {
   });
 
   it('of 2 gives each holder its copies back after a quick restart with the same id', () => {
-    const nodes = new ActorNodes(1, { replicas: 2 });
+    const nodes = new SimulatedGroup(1, { replicas: 2 });
     return nodes.run(async () => {
       await nodes.startMany(28);
       await nodes.runtime.sleep(40_000);
@@ -42,20 +42,20 @@ describe('the option replicas', () => {
   });
 
   it('of 2 lets a register reach the next nodes if both holders have just been killed', () => {
-    const nodes = new ActorNodes(1, { replicas: 2 });
+    const nodes = new SimulatedGroup(1, { replicas: 2 });
     return nodes.run(async () => {
       await nodes.startMany(24);
       await nodes.runtime.sleep(40_000);
       const host = nodes.any();
       await host.register({ name: 'cart', data: 1 });
-      for (const holder of nodes.all.filter((node) => sizeOf(node, 'held') > 0)) nodes.fail(holder, 'killed');
+      for (const holder of nodes.all.filter((node) => sizeOf(node, 'held') > 0)) nodes.kill(holder);
       await host.register({ name: 'cart', data: 2 });
       expect(held(nodes)).to.equal(2);
     });
   });
 
   it('is at most k, and nodes that differ in it warn', () => {
-    const nodes = new ActorNodes(1);
+    const nodes = new SimulatedGroup(1);
     return nodes.run(async () => {
       await expectCode(nodes.start('a', [], { k: 4, replicas: 5 }), 'ERR_BAD_OPTION');
       await nodes.start('b');
@@ -72,7 +72,7 @@ describe('the option heldBytes', () => {
     [1_048_576, false],
   ] as const)
     it(`of ${heldBytes} ${isFull ? 'makes holders refuse' : 'has room for'} 1,000 entities`, () => {
-      const nodes = new ActorNodes(1, { heldBytes });
+      const nodes = new SimulatedGroup(1, { heldBytes });
       return nodes.run(async () => {
         await nodes.startMany(4);
         const host = nodes.any();
@@ -86,7 +86,7 @@ describe('the option heldBytes', () => {
 
 describe('finds beyond the limit of lookups', () => {
   it('wait their turn for longer than the default deadline', () => {
-    const nodes = new ActorNodes(1, { replicas: 3 }, { latencyMs: 200 });
+    const nodes = new SimulatedGroup(1, { replicas: 3 }, { latencyMs: 200 });
     return nodes.run(async () => {
       await nodes.startMany(5);
       const finder = nodes.any();

@@ -1,16 +1,17 @@
 // @slow
 
 import { expect } from 'chai';
-import { amongOwners, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
+import { amongOwners, hostRange, namesOf } from '../../support/owner-nodes.js';
+import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const names = namesOf(40);
 /** The slowest round trip of the simulated network. */
 const ROUND_TRIP_MS = 16;
 
-const copiesIn = (nodes: OwnerNodes) => nodes.all.reduce((sum, node) => sum + sizeOf(node, 'held'), 0);
+const copiesIn = (nodes: SimulatedGroup) => nodes.all.reduce((sum, node) => sum + sizeOf(node, 'held'), 0);
 
-async function registerEach(nodes: OwnerNodes): Promise<void> {
+async function registerEach(nodes: SimulatedGroup): Promise<void> {
   for (const name of names) await nodes.get('node-1').register({ name });
 }
 
@@ -42,7 +43,7 @@ describe('a host that knows its whole group', () => {
   it('replaces holders that have just been killed', () =>
     amongOwners(async (nodes) => {
       await nodes.runtime.sleep(120_000);
-      for (const host of nodes.range(6, 24)) nodes.kill(host);
+      for (const host of hostRange(6, 24)) nodes.kill(host);
       await nodes.get('node-1').register({ name: 'new' });
       expect(copiesIn(nodes)).to.be.at.least(3);
     }));

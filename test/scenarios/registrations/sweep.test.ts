@@ -7,7 +7,7 @@ import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Disgover } from '../../../src/index.js';
 import { encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 import { sizeOf } from '../../support/size-of.js';
 
@@ -41,7 +41,7 @@ describe(`a sweep among ${NODES} nodes`, () => {
   let sweptFirst = 0;
 
   before(async () => {
-    const nodes = new SimulatedNodes(3, { k: K }, { latencyMs: { min: 5, max: 50 } });
+    const nodes = new SimulatedGroup(3, { k: K }, { latencyMs: { min: 5, max: 50 } });
     await nodes.run(
       async () => {
         await nodes.startMany(NODES - 1);
@@ -79,7 +79,7 @@ describe(`a sweep among ${NODES} nodes`, () => {
 describe('a node that sweeps', () => {
   for (const ms of [0, 40, 60, 100, 160]) {
     it(`settles every call when it is closed after ${ms} ms, and leaves nothing`, async () => {
-      const nodes = new SimulatedNodes(4, { k: 4 }, { latencyMs: { min: 5, max: 50 } });
+      const nodes = new SimulatedGroup(4, { k: 4 }, { latencyMs: { min: 5, max: 50 } });
       const codes = new Set<string>();
       await nodes.run(async () => {
         await nodes.startMany(10);
@@ -102,7 +102,7 @@ describe('a node that sweeps', () => {
   }
 
   it('replaces the contacts of a host that has come back at another address', async () => {
-    const nodes = new SimulatedNodes(5, { k: 4 }, { latencyMs: { min: 5, max: 50 } });
+    const nodes = new SimulatedGroup(5, { k: 4 }, { latencyMs: { min: 5, max: 50 } });
     let hosts = new Set<unknown>();
     await nodes.run(async () => {
       await nodes.startMany(10);

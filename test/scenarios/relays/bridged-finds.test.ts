@@ -6,18 +6,12 @@ import { gSet } from '../../../arbiters/g-set.js';
 import type { Disgover } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { renamed } from '../../support/renamed.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const PORTS = { red: 1, blue: 2 };
 const batch = Array.from({ length: 20 }, (_, i) => `e${i}`);
 
-const cutOff = ({ network, byName }: SimulatedNodes, name: string) =>
-  network.partition(
-    [name],
-    [...byName.keys()].filter((other) => other !== name),
-  );
-
-async function startMixed(world: SimulatedNodes, bridges = 4): Promise<void> {
+async function startMixed(world: SimulatedGroup, bridges = 4): Promise<void> {
   const { network } = world;
   for (let i = 0; i < 30; i++) {
     const types = i < bridges ? (['red', 'blue'] as const) : ([i % 2 === 0 ? 'red' : 'blue'] as const);
@@ -29,8 +23,8 @@ async function startMixed(world: SimulatedNodes, bridges = 4): Promise<void> {
 
 describe('finds across transports, while most bridges are cut off and afterwards', () => {
   it('may reject, but miss no living entity', () => {
-    const world = new SimulatedNodes(10, { k: 6 });
-    const { runtime, network } = world;
+    const world = new SimulatedGroup(10, { k: 6 });
+    const { runtime } = world;
     return world.run(async () => {
       await startMixed(world);
       const names = [...world.byName.keys()];
@@ -54,7 +48,7 @@ describe('finds across transports, while most bridges are cut off and afterwards
         }
       };
       await findFor(2_000);
-      const heal = network.partition(away, staying);
+      const heal = world.cutOff(away, { from: staying });
       await findFor(5_000);
       heal();
       await findFor(10_000);
@@ -65,7 +59,7 @@ describe('finds across transports, while most bridges are cut off and afterwards
 
 describe('many finds at once, after a move to the other transport', () => {
   it('wait for the busy bridges, and return the new host', () => {
-    const world = new SimulatedNodes(1, { k: 4 });
+    const world = new SimulatedGroup(1, { k: 4 });
     return world.run(async () => {
       await startMixed(world);
       await world.runtime.sleep(30_000);
@@ -81,18 +75,18 @@ describe('many finds at once, after a move to the other transport', () => {
 
 describe('a register among two transports', () => {
   it('follows the version of a host that has crashed', () => {
-    const world = new SimulatedNodes(1, { k: 4 });
+    const world = new SimulatedGroup(1, { k: 4 });
     return world.run(async () => {
       await startMixed(world);
       await world.runtime.sleep(30_000);
       await world.get('n4').register({ name: 'e', vectorClock: 5 });
-      world.network.crash('n4');
+      world.kill('n4');
       expect((await world.get('n6').register({ name: 'e' })).vectorClock).to.equal(6);
     });
   });
 
   it('follows the version of the other transport, although the bridges have cached a miss', () => {
-    const world = new SimulatedNodes(1, { k: 4 });
+    const world = new SimulatedGroup(1, { k: 4 });
     return world.run(async () => {
       await startMixed(world);
       await world.runtime.sleep(30_000);
@@ -105,12 +99,12 @@ describe('a register among two transports', () => {
   });
 
   it('follows the version of a silent host of the other transport', () => {
-    const world = new SimulatedNodes(1, { k: 4 });
+    const world = new SimulatedGroup(1, { k: 4 });
     return world.run(async () => {
       await startMixed(world);
       await world.runtime.sleep(30_000);
       await Promise.all(batch.map((name) => world.get('n4').register({ name, vectorClock: 5 })));
-      cutOff(world, 'n4');
+      world.cutOff('n4');
       await world.runtime.sleep(35_000);
       const registered = await Promise.all(batch.map((name) => world.get('n5').register({ name })));
       expect([...new Set(registered.map(({ vectorClock }) => vectorClock))]).to.deep.equal([6]);
@@ -120,11 +114,11 @@ describe('a register among two transports', () => {
 
 describe('a miss across transports, while one node is silent', () => {
   it('resolves, although the bridge has less time than a dial may take', () => {
-    const world = new SimulatedNodes(1, { k: 8 });
+    const world = new SimulatedGroup(1, { k: 8 });
     return world.run(async () => {
       await startMixed(world);
       await world.runtime.sleep(90_000);
-      cutOff(world, 'n5');
+      world.cutOff('n5');
       for (const name of batch) expect(await world.get('n6').find({ name })).to.equal(undefined);
     });
   });
@@ -132,7 +126,7 @@ describe('a miss across transports, while one node is silent', () => {
 
 describe('a host that only dials, after its bridges were away', () => {
   it('withdraws its entity at the other transport', () => {
-    const world = new SimulatedNodes(1, { k: 8 });
+    const world = new SimulatedGroup(1, { k: 8 });
     const { network, runtime } = world;
     return world.run(async () => {
       await startMixed(world);
@@ -141,7 +135,7 @@ describe('a host that only dials, after its bridges were away', () => {
       await runtime.sleep(60_000);
       await host.register({ name: 'cart' });
       await runtime.sleep(5_000);
-      const heal = network.partition(['page'], ['n0', 'n1', 'n2', 'n3']);
+      const heal = world.cutOff('page', { from: ['n0', 'n1', 'n2', 'n3'] });
       await runtime.sleep(50_000);
       heal();
       await runtime.sleep(60_000);
@@ -154,7 +148,7 @@ describe('a host that only dials, after its bridges were away', () => {
 
 describe('a host that only dials, after its relays were replaced', () => {
   it('changes and ends its part of a set at the other transport', () => {
-    const world = new SimulatedNodes(1, { k: 8, ...gSet({ path: 'of', leases: true }) });
+    const world = new SimulatedGroup(1, { k: 8, ...gSet({ path: 'of', leases: true }) });
     const { network, runtime } = world;
     return world.run(async () => {
       await startMixed(world, 6);
@@ -177,13 +171,13 @@ describe('a host that only dials, after its relays were replaced', () => {
 
 describe('a set with leases and a silent host of the other transport', () => {
   it('has the members of all hosts', () => {
-    const world = new SimulatedNodes(1, { k: 4, ...gSet({ path: 'of', leases: true }) });
+    const world = new SimulatedGroup(1, { k: 4, ...gSet({ path: 'of', leases: true }) });
     return world.run(async () => {
       await startMixed(world);
       await world.runtime.sleep(30_000);
       for (const host of ['n4', 'n5', 'n6'])
         await Promise.all(batch.map((name) => world.get(host).register({ name, data: { of: [host] } })));
-      cutOff(world, 'n4');
+      world.cutOff('n4');
       await world.runtime.sleep(35_000);
       for (const name of batch)
         expect((await world.get('n7').find({ name }))?.data).to.deep.equal({ of: ['n4', 'n5', 'n6'] });
@@ -193,13 +187,13 @@ describe('a set with leases and a silent host of the other transport', () => {
 
 describe('a host whose peers all have its two transports', () => {
   it('withdraws many registrations on closing, although a node is silent', () => {
-    const world = new SimulatedNodes(1, { k: 8 });
+    const world = new SimulatedGroup(1, { k: 8 });
     return world.run(async () => {
       await startMixed(world, 30);
       await world.runtime.sleep(30_000);
       const names = Array.from({ length: 100 }, (_, i) => `e${i}`);
       await Promise.all(names.map((name) => world.get('n4').register({ name })));
-      const heal = cutOff(world, 'n5');
+      const heal = world.cutOff('n5');
       await world.get('n4').close();
       heal();
       await world.runtime.sleep(31_000);

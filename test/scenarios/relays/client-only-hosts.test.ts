@@ -6,17 +6,17 @@ import { limits } from '../../../src/base/limits.js';
 import type { Contact, Disgover, DisgoverOptions, TransportInfo } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const id = idOf('entity');
 
 /** `count` nodes that listen, and `browser`, which nobody can dial. */
 async function withBrowser(
   count: number,
-  scenario: (nodes: SimulatedNodes, browser: Disgover) => Promise<void>,
+  scenario: (nodes: SimulatedGroup, browser: Disgover) => Promise<void>,
   options: Partial<Omit<DisgoverOptions, 'transport' | 'runtime'>> = {},
 ): Promise<void> {
-  const nodes = new SimulatedNodes(1, options);
+  const nodes = new SimulatedGroup(1, options);
   await nodes.run(async () => {
     await nodes.startMany(count);
     await scenario(nodes, await nodes.start('browser', [`node-${count - 1}`], { listen: false }));
@@ -28,7 +28,7 @@ const relaysIn = (contact: Contact | undefined): readonly TransportInfo[] =>
 const hostsIn = (contact: Contact | undefined): string[] => relaysIn(contact).map(({ host }) => String(host));
 
 /** What each of the others finds and pings, by its host. */
-async function pingedFromAll(nodes: SimulatedNodes, entity = id): Promise<Record<string, unknown>> {
+async function pingedFromAll(nodes: SimulatedGroup, entity = id): Promise<Record<string, unknown>> {
   const outcomes: Record<string, unknown> = {};
   for (const [name, node] of nodes.byName) {
     const found = await node.find(entity, { fresh: node.routing.size > 0 });
@@ -38,7 +38,7 @@ async function pingedFromAll(nodes: SimulatedNodes, entity = id): Promise<Record
 }
 
 /** The same outcome for each of them. */
-const forAll = (nodes: SimulatedNodes, outcome: unknown) =>
+const forAll = (nodes: SimulatedGroup, outcome: unknown) =>
   Object.fromEntries([...nodes.byName.keys()].map((name) => [name, outcome]));
 
 describe('an entity at a dial-only node', () => {
@@ -64,7 +64,7 @@ describe('an entity at a dial-only node', () => {
     }));
 
   it('is pinged although it was registered before any other node had started', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
       const browser = await nodes.start('browser', ['late'], { listen: false });
       expect(await browser.register({ id, data: 'early' })).not.to.have.property('transport');
@@ -108,9 +108,7 @@ describe('an entity at a dial-only node', () => {
       const before = await browser.register({ id, data: 'here' });
       await expectCode(browser.register({ id, data }), 'ERR_CONTACT_TOO_LARGE');
       expect(kept()).to.equal(1);
-      nodes.network.crash('node-0');
-      await nodes.get('node-0').close();
-      nodes.byName.delete('node-0');
+      nodes.kill('node-0');
       await nodes.runtime.sleep(2 * limits.relayKeepAliveMs);
       expect(hostsIn(before)).to.include('node-0');
       const after = await nodes.get('node-1').find(id, { fresh: true });
@@ -147,9 +145,7 @@ describe('a relay', () => {
       withBrowser(8, async (nodes, browser) => {
         const before = await browser.register({ id, data: 'here', ...fields });
         const [lost = ''] = hostsIn(before);
-        nodes.network.crash(lost);
-        await nodes.get(lost).close();
-        nodes.byName.delete(lost);
+        nodes.kill(lost);
         await nodes.runtime.sleep(SOON);
         const after = await nodes.any().find(id, { fresh: true });
         expect(hostsIn(after)).to.have.length(limits.relays).and.not.to.include(lost);
@@ -161,11 +157,11 @@ describe('a relay', () => {
     withBrowser(8, async (nodes, browser) => {
       const before = await browser.register({ id, data: 'here' });
       const [lost = ''] = hostsIn(before);
-      nodes.network.freeze(lost);
+      const resume = nodes.pause(lost);
       await nodes.runtime.sleep(SOON + 2 * limits.requestFirstMs);
       const after = await browser.find(id);
       expect(hostsIn(after)).to.have.length(limits.relays).and.not.to.include(lost);
-      nodes.network.thaw(lost);
+      resume();
     }));
 
   it('that has crashed is skipped by a ping, which uses the next relay', () =>
@@ -173,9 +169,7 @@ describe('a relay', () => {
       const registered = await browser.register({ id, data: 'here' });
       const [first = '', second = ''] = hostsIn(registered);
       for (const lost of [first, second]) {
-        nodes.network.crash(lost);
-        await nodes.get(lost).close();
-        nodes.byName.delete(lost);
+        nodes.kill(lost);
       }
       expect((await nodes.any().ping(registered))?.data).to.equal('here');
     }));
@@ -183,8 +177,7 @@ describe('a relay', () => {
   it('that has lost only the session gets the announce again, and the contact is unchanged', () =>
     withBrowser(1, async (nodes, browser) => {
       const registered = await browser.register({ id, data: 'here' });
-      nodes.network.crash('browser');
-      nodes.network.restart('browser');
+      nodes.breakLinks('browser');
       await nodes.runtime.sleep(2_000);
       expect(await nodes.get('node-0').find(id)).to.deep.equal(registered);
       expect((await nodes.get('node-0').ping(registered))?.data).to.equal('here');
@@ -193,10 +186,8 @@ describe('a relay', () => {
   it('that restarts as the only other node relays again', () =>
     withBrowser(1, async (nodes, browser) => {
       await browser.register({ id, data: 'here' });
-      nodes.network.crash('node-0');
-      await nodes.get('node-0').close();
+      nodes.kill('node-0');
       await nodes.runtime.sleep(5_000);
-      nodes.network.restart('node-0');
       await nodes.start('node-0');
       await nodes.runtime.sleep(60_000);
       expect(await pingedFromAll(nodes)).to.deep.equal(forAll(nodes, 'here'));
@@ -207,9 +198,7 @@ describe('a relay', () => {
       const registered = await browser.register({ id, data: 'old home' });
       await nodes.get('node-3').register({ ...advance(registered), data: 'new home' });
       const [lost = ''] = hostsIn(registered).filter((host) => host !== 'node-3');
-      nodes.network.crash(lost);
-      await nodes.get(lost).close();
-      nodes.byName.delete(lost);
+      nodes.kill(lost);
       await nodes.runtime.sleep(2 * SOON);
       for (const node of nodes.all) expect((await node.find(id, { fresh: true }))?.data).to.equal('new home');
     }));
@@ -250,7 +239,7 @@ describe('a relay', () => {
       const registered = await browser.register({ id, data: 'old home' });
       const farSide = hostsIn(registered);
       const nearSide = [...nodes.byName.keys()].filter((name) => !farSide.includes(name));
-      const heal = nodes.network.partition(farSide, nearSide);
+      const heal = nodes.cutOff(farSide, { from: nearSide });
       const moving = nodes.get(farSide[0] as string).register({ ...advance(registered), data: 'new home' });
       for (let round = 0; round < 2; round++) {
         await nodes.runtime.sleep(60_000);

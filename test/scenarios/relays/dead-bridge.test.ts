@@ -4,14 +4,14 @@ import { expect } from 'chai';
 import type { Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { renamed } from '../../support/renamed.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const [NODES, K] = sized([24, 8], [60, 20]);
 
 describe('a crashed bridge that other nodes still list', () => {
   it('is dialled at most five times by a joining node', async () => {
-    const nodes = new SimulatedNodes(1, { k: K });
+    const nodes = new SimulatedGroup(1, { k: K });
     let dials = 0;
     const speaking = (host: string, types: readonly string[]): Transport[] =>
       types.map((type, i) => {
@@ -31,7 +31,7 @@ describe('a crashed bridge that other nodes still list', () => {
       for (let i = 0; i < NODES; i++)
         await nodes.start(`red-${i}`, [], { transport: speaking(`red-${i}`, ['red']), seeds });
       await nodes.runtime.sleep(120_000);
-      nodes.network.crash('bridge');
+      nodes.kill('bridge');
       await nodes.start('late', [], { transport: speaking('late', ['red']), seeds });
       await nodes.runtime.sleep(180_000);
       expect(dials).to.be.within(1, 5);

@@ -9,7 +9,7 @@ import { tapped } from '../../../src/testing/hops/engine/tapped-transport.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
 import { renamed } from '../../support/renamed.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 type Type = 'red' | 'blue' | 'green';
@@ -36,18 +36,18 @@ interface Joining {
 
 /** Nodes of several transports, of which each speaks some. */
 class MixedNetworks {
-  readonly nodes: SimulatedNodes;
+  readonly nodes: SimulatedGroup;
   /** Frames that speak of nodes which somebody cannot dial. */
   readonly spoken = { knowsOutOfReach: 0, onBehalf: 0 };
   /** Contacts that were announced, of each id. */
   readonly announced = new Map<string, number>();
 
-  readonly #each: () => NodeOptions;
+  readonly #each: () => StartOptions;
 
   /** `each`: what a node has for itself, beside what it shares. */
-  constructor(shared: NodeOptions = {}, each: () => NodeOptions = () => ({})) {
+  constructor(shared: StartOptions = {}, each: () => StartOptions = () => ({})) {
     this.#each = each;
-    this.nodes = new SimulatedNodes(1, shared);
+    this.nodes = new SimulatedGroup(1, shared);
   }
 
   get any(): (below: number) => number {
@@ -101,8 +101,8 @@ function withTab(
   bridges: number,
   red: number,
   scenario: (scene: Scene) => Promise<void>,
-  shared?: NodeOptions,
-  each?: () => NodeOptions,
+  shared?: StartOptions,
+  each?: () => StartOptions,
 ): Promise<void> {
   const world = new MixedNetworks(shared, each);
   return world.nodes.run(async () => {
@@ -112,9 +112,6 @@ function withTab(
     await scenario({ world, tab, ...others });
   }, MAX_RUN);
 }
-
-/** Options as most users give them, without an id: the node makes its own keys. */
-const BY_KEY = { id: undefined } as unknown as NodeOptions;
 
 const id = idOf('entity');
 const onBehalf = ({ steps }: LookupTrace) => steps.filter((step) => step.onBehalf);
@@ -262,7 +259,7 @@ describe('a node of limited reach', () => {
           expect(found?.signature).to.equal(registered.signature);
         }
       },
-      { ...few, ...BY_KEY },
+      { ...few, ...ID_OF_KEY },
       () => signed(),
     ));
 
@@ -310,9 +307,11 @@ describe('a node of limited reach', () => {
       async ({ world, tab, red }) => {
         const { runtime, network } = world.nodes;
         await tab.register({ id, data: 'here' });
-        network.crash('tab');
+        network.cuts = 'refused';
+        world.nodes.breakLinks('tab');
+        const heal = world.nodes.cutOff('tab');
         await runtime.sleep(90_000);
-        network.restart('tab');
+        heal();
         await runtime.sleep(180_000);
         for (const node of red) expect(await answerOf(node, id)).to.equal('here');
       },

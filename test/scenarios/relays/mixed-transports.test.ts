@@ -12,7 +12,7 @@ import {
   startMixed,
 } from '../../support/mixed-nodes.js';
 import { renamed } from '../../support/renamed.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const RED: Kind = ['red'];
@@ -26,10 +26,10 @@ const SETTLED_MS = 30_000;
 async function withMixed(
   seed: number,
   counts: readonly (readonly [Kind, number])[],
-  scenario: (nodes: readonly MixedNode[], world: SimulatedNodes) => Promise<void>,
-  shared: NodeOptions = {},
+  scenario: (nodes: readonly MixedNode[], world: SimulatedGroup) => Promise<void>,
+  shared: StartOptions = {},
 ): Promise<void> {
-  const world = new SimulatedNodes(seed, shared);
+  const world = new SimulatedGroup(seed, shared);
   const transport = (host: string, type: string) =>
     renamed(memory({ network: world.network, host, port: PORTS[type] as number }), type);
   await world.run(async () => {

@@ -10,7 +10,7 @@ import type { Contact, Disgover } from '../../../src/index.js';
 import { Engine } from '../../../src/node/engine.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { addressOf, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const id = idOf('entity');
@@ -18,9 +18,9 @@ const NODES = sized(7, 12);
 
 /** `NODES` that listen, fewer of which hold a contact, and `browser`, which nobody can dial and which has an owner sign for it. */
 async function withBrowser(
-  scenario: (nodes: SimulatedNodes, browser: Disgover) => Promise<void>,
+  scenario: (nodes: SimulatedGroup, browser: Disgover) => Promise<void>,
 ): Promise<void> {
-  const nodes = new SimulatedNodes(1, { k: 4 });
+  const nodes = new SimulatedGroup(1, { k: 4 });
   const identity = () => new Identity(nodes.runtime.randomBytes(32));
   const start = (name: string, seeds: readonly string[], owner?: Identity) => {
     const own = identity();
@@ -44,7 +44,7 @@ async function withBrowser(
 }
 
 /** What each of the others finds and pings. */
-const pinged = (nodes: SimulatedNodes) =>
+const pinged = (nodes: SimulatedGroup) =>
   Promise.all(
     nodes.all.slice(0, NODES).map(async (node) => {
       const found: Contact | undefined = await node.find(id, { fresh: true });
@@ -54,7 +54,7 @@ const pinged = (nodes: SimulatedNodes) =>
 const everywhere = Array.from({ length: NODES }, () => 'here');
 
 /** A node that nobody can dial either, and that announces what it has found to all others. */
-async function repeat(nodes: SimulatedNodes, contact: Contact): Promise<Engine> {
+async function repeat(nodes: SimulatedGroup, contact: Contact): Promise<Engine> {
   const { runtime, network } = nodes;
   const transport = memory({ network, host: 'repeater', port: 1, listen: false });
   const identity = new Identity(runtime.randomBytes(32));
@@ -73,7 +73,7 @@ async function repeat(nodes: SimulatedNodes, contact: Contact): Promise<Engine> 
   return repeater;
 }
 
-const passages = (nodes: SimulatedNodes): number =>
+const passages = (nodes: SimulatedGroup): number =>
   nodes.all
     .slice(0, NODES)
     .flatMap((node) => node.snapshot().collections.filter(({ name }) => name === 'relayed'))
@@ -91,8 +91,7 @@ describe('an entity at a dial-only node, signed by another key than the node’s
     withBrowser(async (nodes, browser) => {
       await browser.register({ id, data: 'here' });
       await nodes.runtime.sleep(limits.relayKeepAliveMs);
-      nodes.network.crash('browser');
-      nodes.network.restart('browser');
+      nodes.breakLinks('browser');
       await nodes.runtime.sleep(2 * limits.relayKeepAliveMs);
       expect(await pinged(nodes)).to.deep.equal(everywhere);
     }));

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { Disgover, Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { unattested } from '../../support/unattested.js';
 
 const id = idOf('thing');
@@ -26,8 +26,8 @@ type Join = (name: string, options?: Joining) => Promise<Disgover>;
 
 describe('an address that a node claims', () => {
   /** No link shows where its other end listens, as on the open internet. */
-  const world = async (scenario: (nodes: SimulatedNodes, join: Join) => Promise<void>) => {
-    const nodes = new SimulatedNodes(SEED, {}, { latencyMs: 5 });
+  const world = async (scenario: (nodes: SimulatedGroup, join: Join) => Promise<void>) => {
+    const nodes = new SimulatedGroup(SEED, {}, { latencyMs: 5 });
     const { network } = nodes;
     const join: Join = (name, { claims, listen = true, ...options } = {}) => {
       const inner = memory({ network, host: name, port: 1, listen });
@@ -40,7 +40,7 @@ describe('an address that a node claims', () => {
     });
   };
 
-  const found = (nodes: SimulatedNodes) => nodes.get('finder').find(id, { fresh: true });
+  const found = (nodes: SimulatedGroup) => nodes.get('finder').find(id, { fresh: true });
 
   it('is accepted once the node has answered there, and its entities are found at once', () =>
     world(async (nodes, join) => {
@@ -89,9 +89,7 @@ describe('an address that a node claims', () => {
     world(async (nodes, join) => {
       const first = await join('host');
       await first.register({ id, data: 'first' });
-      nodes.network.crash('host');
-      await first.close();
-      nodes.network.restart('host');
+      nodes.kill('host');
       const second = await join('host', { id: idOf('second') });
       await second.register({ id, data: 'second' });
       expect((await found(nodes))?.data).to.equal('second');

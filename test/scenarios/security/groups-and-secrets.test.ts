@@ -3,17 +3,15 @@
 import { expect } from 'chai';
 import { Identity, type SecretRing } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const secretOf = (byte: number) => new Uint8Array(32).fill(byte);
 const [A, B] = [secretOf(0xa), secretOf(0xb)];
-/** Options as most users give them, without an id: the node makes its own keys. */
-const BY_KEY = { id: undefined } as unknown as NodeOptions;
 
 interface Side {
   readonly name: string;
-  readonly options: NodeOptions;
+  readonly options: StartOptions;
 }
 
 const CHURN_MINUTES = sized(2, 5);
@@ -22,7 +20,7 @@ const ENTITIES = sized(12, 40);
 
 /** Two groups that are told of each other's nodes as seeds, and share an address where first one, then the other listens. */
 class TwoGroups {
-  readonly nodes: SimulatedNodes;
+  readonly nodes: SimulatedGroup;
   readonly sides: readonly [Side, Side];
   /** The names of hosts of a side that run now. */
   readonly running: readonly [Set<string>, Set<string>] = [new Set(), new Set()];
@@ -35,7 +33,7 @@ class TwoGroups {
   #registered = 0;
 
   constructor(seed: number, sides: readonly [Side, Side]) {
-    this.nodes = new SimulatedNodes(seed, BY_KEY, { latencyMs: { min: 5, max: 50 } });
+    this.nodes = new SimulatedGroup(seed, ID_OF_KEY, { latencyMs: { min: 5, max: 50 } });
     this.sides = sides;
   }
 
@@ -56,12 +54,9 @@ class TwoGroups {
   }
 
   async stop(side: 0 | 1, host: string): Promise<void> {
-    const node = this.nodes.get(host);
     this.running[side].delete(host);
-    this.nodes.byName.delete(host);
-    if (this.runtime.random() < 0.5) this.nodes.network.crash(host);
-    await node.close();
-    this.nodes.network.restart(host);
+    if (this.runtime.random() < 0.5) this.nodes.kill(host);
+    else await this.nodes.take(host).close();
   }
 
   any(side: 0 | 1): string {
@@ -180,7 +175,7 @@ const QUIET_MS = 70_000;
 
 /** A few nodes, each with an entity, whose secret changes while they are used. */
 class Rotation {
-  readonly nodes: SimulatedNodes;
+  readonly nodes: SimulatedGroup;
   readonly names = sized(['a', 'b', 'c'], ['a', 'b', 'c', 'd', 'e']);
   readonly failed: string[] = [];
   readonly refused: string[] = [];
@@ -191,7 +186,7 @@ class Rotation {
   );
 
   constructor(seed: number, options = {}) {
-    this.nodes = new SimulatedNodes(seed, { ...BY_KEY, ...options }, { latencyMs: { min: 5, max: 40 } });
+    this.nodes = new SimulatedGroup(seed, { ...ID_OF_KEY, ...options }, { latencyMs: { min: 5, max: 40 } });
   }
 
   async start(name: string, ring: SecretRing): Promise<void> {

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { addressOf, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 import { unattested } from '../../support/unattested.js';
 
 const MINUTE = 60_000;
@@ -21,7 +21,7 @@ function elsewhere(inner: Transport, host: string): Transport {
 
 describe('a node whose peers claim addresses at which dials hang', () => {
   it('still finds another node within half a second', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     const { runtime, network } = nodes;
     await nodes.run(async () => {
       await nodes.startMany(20);
@@ -29,7 +29,7 @@ describe('a node whose peers claim addresses at which dials hang', () => {
         transport: unattested(memory({ network, host: 'visited', port: 1 })),
       });
       await runtime.sleep(3 * MINUTE);
-      network.partition(['visited'], ['nowhere']);
+      nodes.cutOff('visited', { from: ['nowhere'] });
       for (let i = 0; i < 150; i++) {
         const visitor = await nodes.start(`visitor-${i}`, [], {
           transport: elsewhere(memory({ network, host: `visitor-${i}`, port: 2 + i }), 'nowhere'),

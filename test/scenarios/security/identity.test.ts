@@ -3,14 +3,11 @@
 import { expect } from 'chai';
 import { type Disgover, type DisgoverOptions, Identity } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const NODES = 12;
 /** After this time, a new node has asked its seed for the last time, and all sessions have closed. */
 const IDLE_MS = 240_000;
-
-/** Options as most users give them, without an id: the node makes its own keys. */
-const BY_KEY = { id: undefined } as unknown as NodeOptions;
 
 /** Counts what proofs cost. */
 class Counted {
@@ -36,14 +33,14 @@ class Counted {
 
 /** Starts a node that is counted on its own. */
 async function startCounted(
-  nodes: SimulatedNodes,
+  nodes: SimulatedGroup,
   name: string,
   seeds: readonly string[],
-  options: NodeOptions = {},
+  options: StartOptions = {},
 ): Promise<{ readonly node: Disgover; readonly counted: Counted }> {
   const counted = new Counted();
   const node = await nodes.start(name, seeds, {
-    ...BY_KEY,
+    ...ID_OF_KEY,
     metrics: counted.metrics as NonNullable<DisgoverOptions['metrics']>,
     ...options,
   });
@@ -51,7 +48,7 @@ async function startCounted(
 }
 
 /** Which ids of entities are not found from which nodes. */
-async function missing(nodes: SimulatedNodes): Promise<string[]> {
+async function missing(nodes: SimulatedGroup): Promise<string[]> {
   const lost: string[] = [];
   for (const [from, node] of nodes.byName) {
     for (const name of nodes.byName.keys()) {
@@ -65,9 +62,9 @@ async function missing(nodes: SimulatedNodes): Promise<string[]> {
 describe('a network of nodes with keys', () => {
   it('joins, registers and finds, and needs no signatures between nodes that have met', async () => {
     const counted = new Counted();
-    const nodes = new SimulatedNodes(1, {
+    const nodes = new SimulatedGroup(1, {
       sessionIdleMs: 60_000,
-      ...BY_KEY,
+      ...ID_OF_KEY,
       metrics: counted.metrics as NonNullable<typeof counted.metrics>,
     });
     const lost: string[][] = [];
@@ -100,7 +97,7 @@ describe('a network of nodes with keys', () => {
   });
 
   it('derives a distinct id from each key', async () => {
-    const nodes = new SimulatedNodes(2, BY_KEY);
+    const nodes = new SimulatedGroup(2, ID_OF_KEY);
     const identity = new Identity(new Uint8Array(32).fill(5));
     await nodes.run(async () => {
       await nodes.startMany(4);
@@ -114,7 +111,7 @@ describe('a network of nodes with keys', () => {
 
 describe('two nodes with keys', () => {
   it('sign once each when they first meet, and check once each', async () => {
-    const nodes = new SimulatedNodes(3);
+    const nodes = new SimulatedGroup(3);
     await nodes.run(async () => {
       const a = await startCounted(nodes, 'a', []);
       const b = await startCounted(nodes, 'b', ['a']);
@@ -127,7 +124,7 @@ describe('two nodes with keys', () => {
   });
 
   it('sign nothing when they meet again, whichever dials', async () => {
-    const nodes = new SimulatedNodes(4, { sessionIdleMs: 60_000 });
+    const nodes = new SimulatedGroup(4, { sessionIdleMs: 60_000 });
     await nodes.run(async () => {
       const a = await startCounted(nodes, 'a', []);
       const b = await startCounted(nodes, 'b', ['a']);
@@ -148,7 +145,7 @@ describe('two nodes with keys', () => {
   });
 
   it('sign at one end when the dialling node knows only an address', async () => {
-    const nodes = new SimulatedNodes(5, { sessionIdleMs: 60_000 });
+    const nodes = new SimulatedGroup(5, { sessionIdleMs: 60_000 });
     await nodes.run(async () => {
       const a = await startCounted(nodes, 'a', []);
       const b = await startCounted(nodes, 'b', ['a']);
@@ -169,7 +166,7 @@ describe('two nodes with keys', () => {
     ['the other', []],
   ] as const) {
     it(`sign again after one has restarted, without a refusal: ${dialler} dials`, async () => {
-      const nodes = new SimulatedNodes(7);
+      const nodes = new SimulatedGroup(7);
       await nodes.run(async () => {
         const identity = Identity.generate();
         const a = await startCounted(nodes, 'a', []);

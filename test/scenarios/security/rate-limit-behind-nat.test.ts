@@ -8,7 +8,7 @@ import { RateLimiter } from '../../../src/net/session/rate-limiter.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { hostAttested } from '../../support/unattested.js';
 
 const NODES = 21;
@@ -23,7 +23,7 @@ class Judge {
   asked = 0;
   refused = 0;
 
-  constructor({ runtime }: SimulatedNodes) {
+  constructor({ runtime }: SimulatedGroup) {
     this.#shares = new RateLimiter({
       options: { runtime: { now: () => runtime.now(), randomBytes: (count) => new Uint8Array(count) } },
       alarms: new Alarms(runtime),
@@ -67,7 +67,7 @@ class Judge {
 
 describe(`${EACH * (NODES - 1)} honest nodes behind one public address`, () => {
   it('stay within the rate limit for that address', async () => {
-    const nodes = new SimulatedNodes(1, {}, { latencyMs: { min: 5, max: 50 } });
+    const nodes = new SimulatedGroup(1, {}, { latencyMs: { min: 5, max: 50 } });
     const judges = Array.from({ length: NODES }, () => new Judge(nodes));
     const start = (i: number) => {
       const host = `node-${i}`;

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { renamed } from '../../support/renamed.js';
 import { ROUND_TRIP_MS, SILENCE_MS, world } from '../../support/settled-network.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('a find without open sessions', () => {
   const groups = { 'without a secret': {}, 'with a secret': { secret: new Uint8Array(32).fill(7) } };
@@ -31,9 +31,9 @@ describe('a find without open sessions', () => {
 });
 
 describe('a node that only dials', () => {
-  const client = (nodes: SimulatedNodes, seeds = ['node-0']) =>
+  const client = (nodes: SimulatedGroup, seeds = ['node-0']) =>
     nodes.start('client', seeds, { listen: false });
-  const dialsOf = (nodes: SimulatedNodes) => nodes.network.trafficOf('client').dials;
+  const dialsOf = (nodes: SimulatedGroup) => nodes.network.trafficOf('client').dials;
 
   it('starts and finds an entity with a few dials, and does not wait for one of several seeds', () =>
     world(async (nodes) => {
@@ -51,7 +51,7 @@ describe('a node that only dials', () => {
     world(async (nodes) => {
       const { id } = await nodes.get('node-9').register({});
       const node = await client(nodes);
-      nodes.network.crash('node-0');
+      nodes.kill('node-0');
       expect(await node.find(id)).to.include({ id });
     }));
 
@@ -59,7 +59,7 @@ describe('a node that only dials', () => {
     world(async (nodes) => {
       const node = await client(nodes);
       expect(node.routing.size).to.equal(1);
-      nodes.network.crash('node-0');
+      nodes.kill('node-0');
       await nodes.runtime.sleep(10_000);
       expect(node.routing.size).to.be.at.least(20);
       await nodes.runtime.sleep(3 * SILENCE_MS);
@@ -78,7 +78,7 @@ describe('a node that only dials', () => {
 
 describe('a ping over an open session', () => {
   it('makes one promise', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
       const { contact } = await nodes.start('first');
       const node = await nodes.start('second', ['first']);
@@ -93,7 +93,7 @@ describe('a ping over an open session', () => {
 
 describe('a node that only dials, with a seed that is no bridge', () => {
   it('finds an entity of the other transport with its first find', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedGroup(1);
     const start = (host: string, types: string[], seed?: string, listen = true) =>
       nodes.start(host, [], {
         transport: types.map((type, i) =>
@@ -118,7 +118,7 @@ describe('a node that only dials, and withdraws a contact', () => {
   const earlier = { 'its own earlier version': 'client', "another host's contact": 'node-1' };
   for (const [what, host] of Object.entries(earlier))
     it(`ends it at each holder, although it had replaced ${what}`, async () => {
-      const nodes = new SimulatedNodes(1);
+      const nodes = new SimulatedGroup(1);
       await nodes.run(async () => {
         await nodes.startMany(4);
         const client = await nodes.start('client', ['node-0'], { listen: false });

@@ -6,7 +6,7 @@ import { type SimulatedNetworkOptions, VirtualRuntime } from '../../../src/testi
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 import { hostAttested } from '../../support/unattested.js';
 
@@ -16,17 +16,17 @@ const HOUR = 60 * MINUTE;
 
 interface Given {
   readonly count?: number;
-  readonly options?: NodeOptions;
+  readonly options?: StartOptions;
   readonly network?: SimulatedNetworkOptions;
-  readonly onDialled?: (link: Link, nodes: SimulatedNodes) => void;
+  readonly onDialled?: (link: Link, nodes: SimulatedGroup) => void;
 }
 
 /** Runs the story after three minutes without calls. No node has seeds by then, whose sessions would stay in use. */
 function inIdleGroup(
   { count = 8, options, network, onDialled }: Given,
-  story: (nodes: SimulatedNodes) => Promise<void>,
+  story: (nodes: SimulatedGroup) => Promise<void>,
 ) {
-  const nodes = new SimulatedNodes(1, options, network);
+  const nodes = new SimulatedGroup(1, options, network);
   const transportAt = (host: string): Transport => {
     const inner = hostAttested(memory({ network: nodes.network, host, port: 1 }));
     const dial: Transport['dial'] = async (...args) => {
@@ -46,13 +46,13 @@ function inIdleGroup(
   return nodes.run(scenario, { maxMs: 24 * HOUR });
 }
 
-async function costOf({ network, runtime }: SimulatedNodes, work: () => Promise<unknown>) {
+async function costOf({ network, runtime }: SimulatedGroup, work: () => Promise<unknown>) {
   const [{ dials }, began] = [network.counts, runtime.now()];
   await work();
   return { dials: network.counts.dials - dials, ms: runtime.now() - began };
 }
 
-const tablesWith = (nodes: SimulatedNodes, name: string) =>
+const tablesWith = (nodes: SimulatedGroup, name: string) =>
   nodes.all.filter((node) => node.snapshot().nodes.some(({ id }) => id === idOf(name))).length;
 
 describe('idle sessions', () => {
@@ -102,7 +102,7 @@ describe('idle sessions', () => {
 
   it('are all replaced within nine hours', () => {
     const sentAt = new Map<Link, number>();
-    const onDialled = (link: Link, { runtime }: SimulatedNodes) => {
+    const onDialled = (link: Link, { runtime }: SimulatedGroup) => {
       const send = link.send.bind(link);
       if (runtime.now() < MINUTE + START)
         link.send = (frame) => sentAt.set(link, runtime.now() - START) && send(frame);
@@ -157,7 +157,7 @@ describe('idle sessions', () => {
 
   for (const timeoutMs of [30_000, 60_000, 70_000])
     it(`are not dialled in a loop behind a proxy that closes them after ${timeoutMs / 1_000} s`, () => {
-      const onDialled = (link: Link, { runtime }: SimulatedNodes) => {
+      const onDialled = (link: Link, { runtime }: SimulatedGroup) => {
         const [send, close] = [link.send.bind(link), link.close.bind(link)];
         let timer: Timer | undefined;
         link.send = (frame) => {

@@ -4,11 +4,11 @@ import { expect } from 'chai';
 import type { Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('a link that is lost before HELLO is answered', () => {
   it('counts as one failure, and the peer stays in the routing table', async () => {
-    const nodes = new SimulatedNodes(1, { sessionIdleMs: 60_000 });
+    const nodes = new SimulatedGroup(1, { sessionIdleMs: 60_000 });
     let lost = 0;
     let toLose = 0;
     const flaky = (inner: Transport): Transport => ({

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Contact } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 type Workers = Contact<{ workers: Record<string, number> }>;
 
@@ -24,7 +24,7 @@ describe('a set that an arbiter of the user merges', () => {
   for (const [how, arbiter] of Object.entries(arbiters))
     for (const k of [3, 20])
       it(`is whole, merged ${how} (k = ${k})`, async () => {
-        const nodes = new SimulatedNodes(7, { k, arbiter: arbiter as never });
+        const nodes = new SimulatedGroup(7, { k, arbiter: arbiter as never });
         await nodes.run(async () => {
           await nodes.startMany(6);
           const id = idOf('workers');

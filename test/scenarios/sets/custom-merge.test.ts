@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import type { ArbiterFunction } from '../../../src/base/contracts/arbiter.js';
 import { limits } from '../../../src/base/limits.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 type Named = { data?: { workerNodes?: Record<string, number> } } | undefined;
 
@@ -38,7 +38,7 @@ describe('a set that an arbiter of the application merges', () => {
   const all = { ada: 1, grace: 2, linus: 3 };
 
   /** Registers each entry at a host of its own. Returns the details of the arbiter's faults, as they come. */
-  async function registerAll(nodes: SimulatedNodes): Promise<readonly string[]> {
+  async function registerAll(nodes: SimulatedGroup): Promise<readonly string[]> {
     await nodes.startMany(6);
     const faults: string[] = [];
     for (const node of nodes.all) node.on('arbiterFault', ({ detail }) => faults.push(detail));
@@ -47,13 +47,13 @@ describe('a set that an arbiter of the application merges', () => {
     return faults;
   }
 
-  async function everybodyFindsAll(nodes: SimulatedNodes): Promise<void> {
+  async function everybodyFindsAll(nodes: SimulatedGroup): Promise<void> {
     for (const node of nodes.all) expect(workersOf(await node.find(id, { fresh: true }))).to.deep.equal(all);
   }
 
   for (const [how, arbiter] of Object.entries(arbiters)) {
     it(`is whole at every node when the arbiter ${how}`, async () => {
-      const nodes = new SimulatedNodes(5, { arbiter });
+      const nodes = new SimulatedGroup(5, { arbiter });
       await nodes.run(async () => {
         const faults = await registerAll(nodes);
         await everybodyFindsAll(nodes);
@@ -64,7 +64,7 @@ describe('a set that an arbiter of the application merges', () => {
 
   it('stays whole while its hosts run, though the merged contact has no transport', async () => {
     const [arbiter] = Object.values(arbiters) as [ArbiterFunction];
-    const nodes = new SimulatedNodes(5, { arbiter });
+    const nodes = new SimulatedGroup(5, { arbiter });
     const scenario = async () => {
       await registerAll(nodes);
       await nodes.runtime.sleep(1.5 * limits.registrationMs);

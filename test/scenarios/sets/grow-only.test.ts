@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Contact } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const SERVICE = idOf('service');
@@ -14,7 +14,7 @@ interface Workers {
 }
 
 /** As its user writes it: the union of both sets, and nothing else of either contact. */
-const union: NodeOptions = {
+const union: StartOptions = {
   arbiter(incumbent: Contact<Workers> | undefined, candidate: Contact<Workers>): Contact {
     if (!incumbent?.data?.workerNodes) return candidate;
     if (!candidate.data?.workerNodes) return incumbent;
@@ -25,7 +25,7 @@ const union: NodeOptions = {
   },
 };
 
-const arbiters: Record<string, NodeOptions> = {
+const arbiters: Record<string, StartOptions> = {
   'merged by gSet': gSet({ path: 'workerNodes' }),
   "merged by a user's arbiter that drops the address": union,
 };
@@ -35,7 +35,7 @@ describe('a set that three hosts register', () => {
     for (const count of [4, MANY]) {
       for (const when of ['one after the other', 'at once']) {
         it(`is whole for each of ${count} nodes that asks three holders, ${how}, ${when}`, async () => {
-          const nodes = new SimulatedNodes(7, { k: K, ...options }, { latencyMs: { min: 5, max: 50 } });
+          const nodes = new SimulatedGroup(7, { k: K, ...options }, { latencyMs: { min: 5, max: 50 } });
           const found: (readonly [string, string])[] = [];
           await nodes.run(async () => {
             await nodes.startMany(count);

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 /** The arbiter calls of all nodes in 20 idle seconds, divided by the number of contributors. */
@@ -13,7 +13,7 @@ async function idleCalls(contributors: number, listen: boolean): Promise<number>
     if (candidate.name === 'pool') calls++;
     return set.arbiter(incumbent, candidate);
   };
-  const nodes = new SimulatedNodes(1, { ...set, arbiter, replicas: 3 }, { latencyMs: 5 });
+  const nodes = new SimulatedGroup(1, { ...set, arbiter, replicas: 3 }, { latencyMs: 5 });
   let result = 0;
   await nodes.run(async () => {
     await nodes.startMany(3);

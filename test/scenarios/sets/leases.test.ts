@@ -6,7 +6,7 @@ import { gSet } from '../../../arbiters/g-set.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Contact, Disgover } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const id = idOf('printing');
@@ -23,7 +23,7 @@ const set = (...workers: readonly string[]) => ({ id, data: { workers } });
 type Workers = { readonly workers?: readonly string[] };
 
 /** What some of the nodes find, each in every way, after finds have forgotten what they heard before: `ada,grace` where all agree. */
-async function foundBy(nodes: SimulatedNodes, finders: readonly Disgover[]): Promise<string> {
+async function foundBy(nodes: SimulatedGroup, finders: readonly Disgover[]): Promise<string> {
   await nodes.runtime.sleep(limits.setMs);
   const answers = new Set<string>();
   for (const node of [...finders.slice(0, 5), ...finders.slice(-3)])
@@ -37,8 +37,8 @@ async function foundBy(nodes: SimulatedNodes, finders: readonly Disgover[]): Pro
 describe('a set with leases', () => {
   for (const count of [5, MANY])
     context(`of three hosts among ${count} nodes`, () => {
-      async function withWorkers(scenario: (nodes: SimulatedNodes) => Promise<void>): Promise<void> {
-        const nodes = new SimulatedNodes(7, { k: K, ...options }, { latencyMs: { min: 5, max: 50 } });
+      async function withWorkers(scenario: (nodes: SimulatedGroup) => Promise<void>): Promise<void> {
+        const nodes = new SimulatedGroup(7, { k: K, ...options }, { latencyMs: { min: 5, max: 50 } });
         const run = async () => {
           await nodes.startMany(count);
           for (const [host, worker] of Object.entries(WORKERS))
@@ -74,8 +74,8 @@ describe('a set with leases', () => {
 
       it('loses the members of a crashed host when its lease ends', () =>
         withWorkers(async (nodes) => {
-          nodes.network.crash('node-2');
-          const others = nodes.all.filter((node) => node !== nodes.get('node-2'));
+          nodes.kill('node-2');
+          const others = nodes.all;
           await nodes.runtime.sleep(MINUTE);
           expect(await foundBy(nodes, others)).to.equal('ada,linus');
           await nodes.runtime.sleep(5 * MINUTE);
@@ -105,9 +105,7 @@ describe('a set with leases', () => {
 
       it('has no member of a node that another one has replaced at its address', () =>
         withWorkers(async (nodes) => {
-          nodes.network.crash('node-2');
-          await nodes.get('node-2').close();
-          nodes.network.restart('node-2');
+          nodes.kill('node-2');
           const restarted = await nodes.start('node-2', ['node-0'], { id: idOf('restarted') });
           expect(await foundBy(nodes, nodes.all)).to.equal('ada,linus');
           await restarted.register(set('edsger'));
@@ -140,7 +138,7 @@ describe('a set with leases', () => {
     });
 
   it('is known to a new holder before its hosts announce it again', async () => {
-    const nodes = new SimulatedNodes(7, options);
+    const nodes = new SimulatedGroup(7, options);
     await nodes.run(async () => {
       await nodes.startMany(4);
       for (const [host, worker] of Object.entries(WORKERS))
@@ -160,7 +158,7 @@ describe('a set with leases', () => {
         : { id: candidate.id, data: { workers: [...new Set(workers)].sort() } };
     };
     const arbiterParts = ({ data }: Contact) => (data as Workers | undefined)?.workers !== undefined;
-    const nodes = new SimulatedNodes(7, { arbiter, arbiterParts });
+    const nodes = new SimulatedGroup(7, { arbiter, arbiterParts });
     await nodes.run(async () => {
       await nodes.startMany(4);
       for (const [host, worker] of Object.entries(WORKERS)) await nodes.get(host).register(set(worker));

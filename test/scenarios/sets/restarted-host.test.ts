@@ -3,12 +3,12 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { type Contact, idOf } from '../../../src/index.js';
-import { amongOwners, type OwnerNodes } from '../../support/owner-nodes.js';
-import type { NodeOptions } from '../../support/simulated-nodes.js';
+import { amongOwners, hostRange } from '../../support/owner-nodes.js';
+import type { SimulatedGroup, StartOptions } from '../../support/simulated-group.js';
 
 const name = 'seen';
 const elementsOf = (contact?: Contact) => (contact?.data as { seen?: object } | undefined)?.seen;
-const arbiters: Record<string, NodeOptions> = {
+const arbiters: Record<string, StartOptions> = {
   gSet: gSet({ path: 'seen' }),
   'a function that does not declare its sets': {
     arbiter: (a, b) =>
@@ -16,18 +16,17 @@ const arbiters: Record<string, NodeOptions> = {
   },
 };
 
-const add = (nodes: OwnerNodes, host: string, element = host) =>
+const add = (nodes: SimulatedGroup, host: string, element = host) =>
   nodes.get(host).register({ name, data: { seen: { [element]: true } } });
 
-async function restart(nodes: OwnerNodes, host: string, how = 'close') {
+async function restart(nodes: SimulatedGroup, host: string, how = 'close') {
   if (how === 'crash') nodes.kill(host);
   else await nodes.take(host).close({ withdraw: false });
-  nodes.network.restart(host);
   await nodes.start(host, [...nodes.byName.keys()].slice(0, 1));
   await nodes.runtime.sleep(1_000);
 }
 
-async function expectEverywhere(nodes: OwnerNodes, elements: readonly string[]) {
+async function expectEverywhere(nodes: SimulatedGroup, elements: readonly string[]) {
   await nodes.runtime.sleep(60_000);
   for (const node of nodes.all)
     expect(Object.keys(elementsOf(await node.find({ name })) ?? {})).to.have.members(elements);
@@ -46,7 +45,7 @@ for (const [title, options] of Object.entries(arbiters))
         it(`keeps its elements when its ${writerCount} writers among ${count} nodes ${how} and restart in turn`, () =>
           amongOwners(
             async (nodes) => {
-              const writers = nodes.range(count - writerCount, count);
+              const writers = hostRange(count - writerCount, count);
               for (const writer of writers) await add(nodes, writer);
               for (const writer of writers) await restart(nodes, writer, how);
               await expectEverywhere(nodes, writers);
@@ -71,7 +70,7 @@ for (const [title, options] of Object.entries(arbiters))
       amongOwners(
         async (nodes) => {
           await add(nodes, 'node-1', 'old');
-          const heal = nodes.network.partition(['node-1'], ['node-3']);
+          const heal = nodes.cutOff('node-1', { from: ['node-3'] });
           await nodes.get('node-1').unregister(idOf(name));
           await nodes.runtime.sleep(5_000);
           heal();

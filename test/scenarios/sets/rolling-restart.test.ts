@@ -4,16 +4,16 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { idOf } from '../../support/ids.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 const NODES = sized(9, 20);
 const HOSTS = ['node-0', 'node-1', 'node-2'];
 const ids = ['printing', 'mail', 'search', 'billing'].map(idOf);
 
-function world(leases: boolean, scenario: (nodes: SimulatedNodes) => Promise<void>): Promise<void> {
+function world(leases: boolean, scenario: (nodes: SimulatedGroup) => Promise<void>): Promise<void> {
   const options = { k: sized(4, 6), ...gSet({ path: 'members', leases }) };
-  const nodes = new SimulatedNodes(1, options, { latencyMs: { min: 1, max: 20 } });
+  const nodes = new SimulatedGroup(1, options, { latencyMs: { min: 1, max: 20 } });
   return nodes.run(async () => {
     await nodes.startMany(NODES);
     await nodes.runtime.sleep(30_000);
@@ -23,18 +23,16 @@ function world(leases: boolean, scenario: (nodes: SimulatedNodes) => Promise<voi
   });
 }
 
-async function deployByKills(nodes: SimulatedNodes): Promise<void> {
+async function deployByKills(nodes: SimulatedGroup): Promise<void> {
   for (const name of [...nodes.byName.keys()].filter((other) => !HOSTS.includes(other))) {
     await nodes.runtime.sleep(5_000);
-    nodes.network.crash(name);
-    await nodes.get(name).close({ withdraw: false });
-    nodes.network.restart(name);
+    nodes.kill(name);
     await nodes.start(name, ['node-0', 'node-1'], { id: idOf(`new ${name}`) });
   }
 }
 
 /** The different lists of members that the nodes find. */
-async function membersFound({ all }: SimulatedNodes): Promise<string[]> {
+async function membersFound({ all }: SimulatedGroup): Promise<string[]> {
   const finds = all.flatMap((node) => ids.map((id) => node.find<{ members: string[] }>(id, { fresh: true })));
   return [...new Set((await Promise.all(finds)).map((set) => String(set?.data?.members)))];
 }

@@ -7,7 +7,7 @@ import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
 import { canonicalText, neverMerges, withSets } from '../../../src/plugin.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const quiet = { debug() {}, info() {}, warn() {}, error() {} };
 const workersOf = (contact) => Object.keys(contact?.data?.workers ?? {}).sort();
@@ -30,7 +30,7 @@ function keepHighest(a, b) {
 }
 
 const run = (options, count, scenario) => {
-  const nodes = new SimulatedNodes(1, { logger: quiet, ...options });
+  const nodes = new SimulatedGroup(1, { logger: quiet, ...options });
   return nodes.run(async () => {
     await nodes.startMany(count);
     await nodes.runtime.sleep(40_000);
@@ -106,7 +106,7 @@ describe('a set that its arbiter does not declare', () => {
       run({ arbiter: addWorkers, replicas: 3 }, count, async (nodes) => {
         const [host, finder] = nodes.all;
         await host.register({ name: 'pool', data: { workers: { ada: 1 } } });
-        nodes.network.partition(['node-0', 'node-1', 'node-3'], ['node-2']);
+        nodes.cutOff(['node-0', 'node-1', 'node-3'], { from: ['node-2'] });
         await nodes.runtime.sleep(1);
         const from = nodes.runtime.now();
         expect(workersOf(await finder.find({ name: 'pool' }, { fresh: true }))).to.deep.equal(['ada']);

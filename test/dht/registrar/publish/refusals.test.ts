@@ -6,25 +6,25 @@ import { Identity } from '../../../../src/base/identity/identity.js';
 import type { Contact, Disgover, DisgoverEvents } from '../../../../src/index.js';
 import { memory } from '../../../../transports/memory/index.js';
 import { idOf } from '../../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../../support/simulated-nodes.js';
+import { SimulatedGroup, type StartOptions } from '../../../support/simulated-group.js';
 
 type Refused = DisgoverEvents['registrationRefused'];
 
 const id = idOf('thing');
 const HOUR = 3_600_000;
 
-const keyed = (nodes: SimulatedNodes): NodeOptions => {
+const keyed = (nodes: SimulatedGroup): StartOptions => {
   const identity = new Identity(nodes.runtime.randomBytes(32));
   return { id: identity.id, identity };
 };
 
 /** Four nodes with the options of `holder`, and a host with other ones. */
 async function withHost(
-  holder: (nodes: SimulatedNodes) => NodeOptions,
-  host: (nodes: SimulatedNodes) => NodeOptions,
-  scenario: (host: Disgover, refused: Refused[], nodes: SimulatedNodes) => Promise<void>,
+  holder: (nodes: SimulatedGroup) => StartOptions,
+  host: (nodes: SimulatedGroup) => StartOptions,
+  scenario: (host: Disgover, refused: Refused[], nodes: SimulatedGroup) => Promise<void>,
 ): Promise<void> {
-  const nodes = new SimulatedNodes(5);
+  const nodes = new SimulatedGroup(5);
   await nodes.run(
     async () => {
       for (let i = 0; i < 4; i++)
@@ -124,7 +124,7 @@ describe('a registration that other nodes refuse to hold', () => {
     ));
 
   it('is told with DIAL_FAILED if no node answers at the address that its host names', async () => {
-    const nodes = new SimulatedNodes(5);
+    const nodes = new SimulatedGroup(5);
     await nodes.run(async () => {
       await nodes.startMany(4);
       const here = memory({ network: nodes.network, host: 'host', port: 1 });
