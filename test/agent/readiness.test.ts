@@ -48,3 +48,48 @@ describe('an agent that reaches none of its seeds', () => {
     ),
   );
 });
+
+const health = async (machine: Machine) => (await machine.ask('GET', '/v1/health')).json;
+
+const secret = (byte: number) => ({ secret: new Uint8Array(32).fill(byte) });
+
+describe('an agent that has missed a new secret @slow', () => {
+  let bytes = [1, 1, 1];
+  const node = (slot: number) => ({
+    ...secret(bytes[slot] as number),
+    ...(slot === 2 && bytes[0] === 2 && { seeds: [] }),
+  });
+
+  for (const slot of [1, 2])
+    it(
+      `stays not ready while its ${slot === 1 ? 'seeds' : 'former members'} refuse it, and the others serve`,
+      story(
+        async ({ world, a, sleep }) => {
+          const missed = world.machines[slot] as Machine;
+          for (const machine of world.machines) await machine.stop();
+          bytes = bytes.map((_, i) => (i === slot ? 1 : 2));
+          for (const machine of world.machines) await machine.start();
+          await sleep(300_000);
+          const { status, message } = await health(missed);
+          bytes = [1, 1, 1];
+          expect([status, message.includes('BAD_SECRET')]).to.deep.equal(['waiting', true]);
+          expect((await health(a)).status).to.equal('ok');
+        },
+        { node },
+      ),
+    );
+});
+
+describe('an agent that reaches less than half of its members @slow', () => {
+  it(
+    'serves on, and says so',
+    story(async ({ world, a, b, c, sleep }) => {
+      world.partition([a], [b, c]);
+      await sleep(60_000);
+      expect(await health(a))
+        .to.include({ status: 'ok' })
+        .and.have.property('warning');
+      expect(await health(b)).not.to.have.property('warning');
+    }),
+  );
+});

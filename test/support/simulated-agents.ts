@@ -56,6 +56,10 @@ export const put = (machine: Machine, name: string, body: object, headers?: Reco
 export const remove = (machine: Machine, name: string, headers?: Record<string, string>) =>
   machine.ask('DELETE', `/v1/names/${name}`, undefined, headers);
 
+/** A write to the Consul API of the agent. */
+export const consul = (machine: Machine, path: string, body?: object) =>
+  machine.ask('PUT', `/v1/agent/${path}`, body);
+
 /** The status of an answer, followed by the code of an error. */
 export const outcome = ({ status, json }: Awaited<ReturnType<Machine['ask']>>) =>
   status < 400 ? status : `${status} ${json.code}`;

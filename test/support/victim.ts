@@ -5,7 +5,7 @@ import { Disgover, type DisgoverEvents, type DisgoverOptions } from '../../src/i
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from './ids.js';
-import { RawPeer } from './raw-peer.js';
+import { type RawListener, RawPeer } from './raw-peer.js';
 
 type Refused = DisgoverEvents['refused'];
 
@@ -21,6 +21,7 @@ export class Victim {
   readonly refused: Refused[] = [];
   /** How often each counter was raised. */
   readonly counters: ReadonlyMap<string, number>;
+  readonly #listeners: RawListener[] = [];
   readonly #waiting = new Set<() => void>();
   readonly #prototypeKeys = Object.getOwnPropertyNames(Object.prototype).join();
 
@@ -122,8 +123,14 @@ export class Victim {
     expect(exact?.contact.data).to.deep.equal({ note: 'still here' });
   }
 
+  /** Makes `close` close this listener first. */
+  alsoClose(listener: RawListener): void {
+    this.#listeners.push(listener);
+  }
+
   /** Ends the node, and leaves nothing behind. */
   async close(): Promise<void> {
+    await Promise.all(this.#listeners.splice(0).map((listener) => listener.close()));
     await this.node.close();
     expect(this.runtime.pendingTimers).to.equal(0);
   }

@@ -48,20 +48,3 @@ describe('a host that knows its whole group', () => {
       expect(copiesIn(nodes)).to.be.at.least(3);
     }));
 });
-
-describe('an unused session', () => {
-  for (const [sessionIdleMs, isOpen] of [
-    [60_000, false],
-    [600_000, true],
-  ] as const)
-    it(`is ${isOpen ? 'open' : 'closed'} after two minutes, with a sessionIdleMs of ${sessionIdleMs}`, () =>
-      amongOwners(
-        async (nodes) => {
-          await registerEach(nodes);
-          const sessions = sizeOf(nodes.get('node-1'), 'sessions');
-          await nodes.runtime.sleep(120_000);
-          expect(sizeOf(nodes.get('node-1'), 'sessions') >= sessions).to.equal(isOpen);
-        },
-        { sessionIdleMs },
-      ));
-});

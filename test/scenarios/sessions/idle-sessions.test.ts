@@ -6,6 +6,7 @@ import { type SimulatedNetworkOptions, VirtualRuntime } from '../../../src/testi
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
+import { amongOwners } from '../../support/owner-nodes.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 import { hostAttested } from '../../support/unattested.js';
@@ -212,4 +213,21 @@ describe('idle sessions', () => {
         await expectCode(nodes.get('node-1').ping(node.contact), 'ERR_NOT_ADMITTED');
       }));
   });
+});
+
+describe('an unused session', () => {
+  for (const [sessionIdleMs, isOpen] of [
+    [60_000, false],
+    [600_000, true],
+  ] as const)
+    it(`is ${isOpen ? 'open' : 'closed'} after two minutes, with a sessionIdleMs of ${sessionIdleMs}`, () =>
+      amongOwners(
+        async (nodes) => {
+          await registerEach(nodes);
+          const sessions = sizeOf(nodes.get('node-1'), 'sessions');
+          await nodes.runtime.sleep(120_000);
+          expect(sizeOf(nodes.get('node-1'), 'sessions') >= sessions).to.equal(isOpen);
+        },
+        { sessionIdleMs },
+      ));
 });

@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import type { ArbiterFunction } from '../../../src/base/contracts/arbiter.js';
+import { limits } from '../../../src/base/limits.js';
 import type { Contact } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
@@ -36,4 +38,74 @@ describe('a set that an arbiter of the user merges', () => {
           }
         });
       });
+});
+
+type Named = { data?: { workerNodes?: Record<string, number> } } | undefined;
+
+const workersOf = (contact: unknown) => ({ ...(contact as Named)?.data?.workerNodes });
+
+const intoIncumbent = `
+  if (!incumbent || !incumbent.data || !incumbent.data.workerNodes) return candidate;
+  if (!candidate || !candidate.data || !candidate.data.workerNodes) return incumbent;
+  var merged = { id: incumbent.id, data: { workerNodes: incumbent.data.workerNodes } };
+  Object.keys(candidate.data.workerNodes).forEach(function (name) {
+    merged.data.workerNodes[name] = candidate.data.workerNodes[name];
+  });
+  return merged;`;
+
+const mutatingArbiters: Readonly<Record<string, ArbiterFunction>> = {
+  'writes into the incumbent, in strict code as of an ES module': new Function(
+    'incumbent',
+    'candidate',
+    `'use strict'; ${intoIncumbent}`,
+  ) as ArbiterFunction,
+  'writes into the incumbent, in sloppy code as of CommonJS': new Function(
+    'incumbent',
+    'candidate',
+    intoIncumbent,
+  ) as ArbiterFunction,
+};
+
+describe('a set whose arbiter changes its arguments @slow', () => {
+  const id = idOf('printing');
+  const all = { ada: 1, grace: 2, linus: 3 };
+
+  /** Registers each entry at a host of its own. Returns the details of the arbiter's faults, as they come. */
+  async function registerAll(nodes: SimulatedGroup): Promise<readonly string[]> {
+    await nodes.startMany(6);
+    const faults: string[] = [];
+    for (const node of nodes.all) node.on('arbiterFault', ({ detail }) => faults.push(detail));
+    for (const [i, [name, jobs]] of Object.entries(all).entries())
+      await nodes.get(`node-${i + 1}`).register({ id, data: { workerNodes: { [name]: jobs } } });
+    return faults;
+  }
+
+  async function everybodyFindsAll(nodes: SimulatedGroup): Promise<void> {
+    for (const node of nodes.all) expect(workersOf(await node.find(id, { fresh: true }))).to.deep.equal(all);
+  }
+
+  for (const [how, arbiter] of Object.entries(mutatingArbiters)) {
+    it(`is whole at every node when the arbiter ${how}`, async () => {
+      const nodes = new SimulatedGroup(5, { arbiter });
+      await nodes.run(async () => {
+        const faults = await registerAll(nodes);
+        await everybodyFindsAll(nodes);
+        expect(faults).to.deep.equal([]);
+      });
+    });
+  }
+
+  it('stays whole while its hosts run, though the merged contact has no transport', async () => {
+    const [arbiter] = Object.values(mutatingArbiters) as [ArbiterFunction];
+    const nodes = new SimulatedGroup(5, { arbiter });
+    const scenario = async () => {
+      await registerAll(nodes);
+      await nodes.runtime.sleep(1.5 * limits.registrationMs);
+      await everybodyFindsAll(nodes);
+      // One host ends its part. What the others have merged stays.
+      await nodes.get('node-1').unregister(id);
+      await everybodyFindsAll(nodes);
+    };
+    await nodes.run(scenario, { maxMs: 2 * limits.registrationMs });
+  });
 });

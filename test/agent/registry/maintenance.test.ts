@@ -1,0 +1,99 @@
+// @slow
+
+import { expect } from 'chai';
+import type { Machine } from '../../support/agent-machines.js';
+import { consul, handleOf, outcome, put, remove, restart, story } from '../../support/simulated-agents.js';
+
+const drain = (machine: Machine, name: string, method = 'PUT') =>
+  machine.ask(method, `/v1/names/${name}/maintenance`);
+
+describe('a maintenance', () => {
+  const body = { service: 'pay', data: 1, ttl: 5 };
+
+  it(
+    'outlives the lease, a restart and a repeated put',
+    story(async ({ a, sleep, agreed }) => {
+      await put(a, 'pay', body);
+      await drain(a, 'pay');
+      await sleep(60_000);
+      await restart(a);
+      await sleep(60_000);
+      await put(a, 'pay', body);
+      await sleep(1_000);
+      expect(await agreed('pay')).to.equal(undefined);
+      await drain(a, 'pay', 'DELETE');
+      await sleep(1_000);
+      expect(await agreed('pay')).to.equal(1);
+    }),
+  );
+
+  it(
+    'follows a move, unlike that of the whole agent with the same reason',
+    story(async ({ a, b, sleep, agreed }) => {
+      const names = ['before', 'after', 'ended', 'never'];
+      for (const name of names) await put(a, name, { data: 1 });
+      for (const name of ['before', 'ended']) await drain(a, name);
+      await a.ask('PUT', '/v1/maintenance');
+      await drain(a, 'after');
+      await drain(a, 'ended', 'DELETE');
+      await sleep(1_000);
+      for (const name of names) await put(b, name, { data: 1 });
+      await sleep(1_000);
+      expect(await Promise.all(names.map(agreed))).to.deep.equal([undefined, undefined, 1, 1]);
+    }),
+  );
+
+  it(
+    'takes a lapsed registration along when it ends, and ends with a release',
+    story(async ({ a, sleep }) => {
+      const [, handle] = [await put(a, 'pay', body), handleOf(await put(a, 'other', body))];
+      for (const name of ['pay', 'other']) await drain(a, name);
+      await sleep(10_000);
+      expect([
+        outcome(await drain(a, 'pay', 'DELETE')),
+        outcome(await remove(a, 'other', handle)),
+      ]).to.deep.equal([204, 204]);
+      expect(a.agent.registry.size).to.equal(0);
+    }),
+  );
+
+  it(
+    'follows a contact that is repeated at another agent, but not a changed one',
+    story(async ({ a, b, sleep, agreed }) => {
+      for (const name of ['same', 'changed']) await put(a, name, { data: 1 }).then(() => drain(a, name));
+      await sleep(1_000);
+      await Promise.all([put(b, 'same', { data: 1 }), put(b, 'changed', { data: 2 })]);
+      await sleep(1_000);
+      expect([await agreed('same'), await agreed('changed')]).to.deep.equal([undefined, 2]);
+    }),
+  );
+
+  it(
+    'keeps a check from deregistering its instance',
+    story(async ({ a, sleep }) => {
+      const service = { Name: 'web', Check: { TTL: '5s', DeregisterCriticalServiceAfter: '1m' } };
+      await consul(a, 'service/register', service);
+      await consul(a, 'service/maintenance/web?enable=true');
+      await sleep(200_000);
+      await consul(a, 'service/register', service);
+      await consul(a, 'check/pass/service:web');
+      expect(a.cluster.unhealthy().map(({ health }) => health.status)).to.deep.equal(['maintenance']);
+    }),
+  );
+
+  it(
+    'keeps a failure that a service without checks reports meanwhile',
+    story(async ({ a }) => {
+      await consul(a, 'service/register', { Name: 'web' });
+      for (const path of [
+        'service/maintenance/web?enable=true',
+        'check/fail/service:web',
+        'service/maintenance/web?enable=false',
+      ])
+        await consul(a, path);
+      expect(a.cluster.size).to.equal(0);
+      await consul(a, 'check/pass/service:web');
+      expect(a.cluster.size).to.equal(1);
+    }),
+  );
+});
