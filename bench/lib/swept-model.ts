@@ -11,7 +11,7 @@ import {
   Sweep,
 } from '../../test/support/built/internals.js';
 import { IdealTables } from '../../test/support/ideal-tables.js';
-import { partsOf } from '../../test/support/played-node.js';
+import { partsOf } from '../../test/support/stub-deps.js';
 
 export interface SweptModelOptions {
   readonly nodes: number;

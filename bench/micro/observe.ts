@@ -8,7 +8,7 @@ import {
   lastWriteWins,
   vectorClock,
 } from '../../test/support/built/internals.js';
-import { partsOfHolder } from '../../test/support/played-node.js';
+import { partsOfHolder } from '../../test/support/stub-deps.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, fresh } from './contacts.js';
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { expect } from 'chai';
 import { type ActorsOptions, actors } from '../../src/actors/index.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
-import { amongOwners, hostRange, ownersSeenBy } from '../support/owner-nodes.js';
+import { amongOwners, hostRange, ownersSeenBy } from '../support/owners.js';
 import type { SimulatedGroup } from '../support/simulated-group.js';
 
 /** Its actors take a second to start and to stop, and write that into the log. */

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { type ActivateContext, type Actors, actors } from '../../src/actors/index.js';
-import { amongOwners, claimAll, claimAt, namesOf } from '../support/owner-nodes.js';
+import { amongOwners, claimAll, claimAt, namesOf } from '../support/owners.js';
 import type { SimulatedGroup } from '../support/simulated-group.js';
 
 const LEASE_MS = 5_000;

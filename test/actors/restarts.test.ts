@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { actors } from '../../src/actors/index.js';
 import { localViewOf } from '../../src/base/local-view.js';
 import { type Disgover, idOf } from '../../src/index.js';
-import { amongOwners, claimAll, claimAt, namesOf, withKey } from '../support/owner-nodes.js';
+import { amongOwners, claimAll, claimAt, namesOf, withKey } from '../support/owners.js';
 import type { SimulatedGroup } from '../support/simulated-group.js';
 
 const NAMES = namesOf(50);

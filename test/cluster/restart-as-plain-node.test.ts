@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.js';
-import { withKey } from '../support/owner-nodes.js';
+import { withKey } from '../support/owners.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 
 describe('a member that restarts at once as a plain node', () => {

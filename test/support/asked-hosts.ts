@@ -18,7 +18,7 @@ import type { HostAnswer } from '../../src/net/rpc/handlers/ping.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from './contacts.js';
 import { idOf } from './ids.js';
-import { partsOfHolder } from './played-node.js';
+import { partsOfHolder } from './stub-deps.js';
 
 type Asked = Pick<Ping, 'id' | 'digests' | 'question'>;
 type Answer = Pick<Pong, 'contact' | 'confirmation' | 'confirmed'> | Error;

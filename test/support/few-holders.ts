@@ -3,7 +3,7 @@
 import type { Contact, Disgover, FindOptions } from '../../src/index.js';
 import { canonicalText, compareText } from '../../src/plugin.js';
 import { idOf } from './ids.js';
-import { byDistance } from './owner-nodes.js';
+import { byDistance } from './owners.js';
 import { SimulatedGroup, type StartOptions } from './simulated-group.js';
 
 export const id = idOf('db');

@@ -14,7 +14,7 @@ import { BusyRuntime } from './busy-runtime.js';
 import { encodedNodeOf } from './contacts.js';
 import { IdealTables } from './ideal-tables.js';
 import { keyOfName } from './ids.js';
-import { partsOf } from './played-node.js';
+import { partsOf } from './stub-deps.js';
 
 export interface Request {
   readonly to: EncodedContact;

@@ -12,7 +12,7 @@ import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { contactOf } from './contacts.js';
 import { idOf, keyOfName } from './ids.js';
-import { type PlayedNode, partsOf } from './played-node.js';
+import { type PlayedNode, partsOf } from './stub-deps.js';
 import { type Network, type Topology, topology } from './topology.js';
 
 export interface LookupNetworkOptions

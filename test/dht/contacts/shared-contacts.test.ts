@@ -9,7 +9,7 @@ import { Contacts } from '../../../src/dht/contacts/contacts.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 import { type Observation, observe, served } from '../../support/observe.js';
-import { partsOfHolder } from '../../support/played-node.js';
+import { partsOfHolder } from '../../support/stub-deps.js';
 
 const HOUR = limits.registrationMs;
 const id = idOf('printing');

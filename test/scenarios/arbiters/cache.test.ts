@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { type Contact, type FindOptions, idOf } from '../../../src/index.js';
-import { amongOwners, byDistance, hostRange } from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, hostRange } from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 const name = 'cart-0';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import type { Contact } from '../../../src/index.js';
-import { amongOwners, withKey } from '../../support/owner-nodes.js';
+import { amongOwners, withKey } from '../../support/owners.js';
 import type { StartOptions } from '../../support/simulated-group.js';
 
 const unionOf = (a: Contact, b: Contact) => [...new Set([a.data, b.data].flat())].sort();

@@ -6,14 +6,7 @@ import { closestOf } from '../../../src/base/id/closest-list.js';
 import { keyOfId } from '../../../src/base/id/key.js';
 import { idOf } from '../../../src/index.js';
 import { keyOfName } from '../../support/ids.js';
-import {
-  amongOwners,
-  areMine,
-  behindNat,
-  byDistance,
-  claimAt,
-  ownersSeenBy,
-} from '../../support/owner-nodes.js';
+import { amongOwners, areMine, behindNat, byDistance, claimAt, ownersSeenBy } from '../../support/owners.js';
 import { sizeOf } from '../../support/size-of.js';
 import { backlogged } from '../../support/unattested.js';
 

@@ -1,7 +1,7 @@
 // @slow
 
 import { expect } from 'chai';
-import { amongOwners, claimAll, claimAt, withKey } from '../../support/owner-nodes.js';
+import { amongOwners, claimAll, claimAt, withKey } from '../../support/owners.js';
 import { sized } from '../../support/size.js';
 
 const lease = { leaseMs: 5_000 };

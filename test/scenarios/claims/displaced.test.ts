@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { ClaimResult, Disgover } from '../../../src/index.js';
-import { amongOwners, claimAt, ownersSeenBy } from '../../support/owner-nodes.js';
+import { amongOwners, claimAt, ownersSeenBy } from '../../support/owners.js';
 
 describe('an owner that another host displaces', () => {
   const name = 'cart-0';

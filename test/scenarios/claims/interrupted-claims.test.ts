@@ -11,7 +11,7 @@ import {
   claimAt,
   namesOf,
   ownersSeenBy,
-} from '../../support/owner-nodes.js';
+} from '../../support/owners.js';
 import { backlogged } from '../../support/unattested.js';
 
 const [name] = namesOf(1) as [string];

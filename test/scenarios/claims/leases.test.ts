@@ -12,7 +12,7 @@ import {
   hostRange,
   namesOf,
   ownersSeenBy,
-} from '../../support/owner-nodes.js';
+} from '../../support/owners.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('an owner that is cut off', () => {

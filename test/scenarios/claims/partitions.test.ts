@@ -15,7 +15,7 @@ import {
   namesOf,
   ownersSeenBy,
   withKey,
-} from '../../support/owner-nodes.js';
+} from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 const names = namesOf(10);

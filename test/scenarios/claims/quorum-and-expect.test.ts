@@ -6,7 +6,7 @@ import { DisgoverError } from '../../../src/base/errors.js';
 import type { ClaimResult, Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, claimAt, hostRange, ownersSeenBy } from '../../support/owner-nodes.js';
+import { amongOwners, claimAt, hostRange, ownersSeenBy } from '../../support/owners.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 

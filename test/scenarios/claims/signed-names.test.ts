@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { Identity } from '../../../src/index.js';
-import { namesOf } from '../../support/owner-nodes.js';
+import { namesOf } from '../../support/owners.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'cart-1';

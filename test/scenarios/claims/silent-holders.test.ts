@@ -10,7 +10,7 @@ import {
   hostRange,
   namesOf,
   ownersSeenBy,
-} from '../../support/owner-nodes.js';
+} from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 const names = namesOf(60);

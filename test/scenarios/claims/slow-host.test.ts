@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
-import { amongOwners, claimAt, hostRange, namesOf } from '../../support/owner-nodes.js';
+import { amongOwners, claimAt, hostRange, namesOf } from '../../support/owners.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, byDistance, claimAll, claimAt } from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, claimAll, claimAt } from '../../support/owners.js';
 
 describe('a claim that a cut interrupts, behind a proxy that hangs up', () => {
   for (const holders of [1, 2])

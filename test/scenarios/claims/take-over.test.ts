@@ -14,7 +14,7 @@ import {
   namesOf,
   ownersSeenBy,
   withKey,
-} from '../../support/owner-nodes.js';
+} from '../../support/owners.js';
 
 const names = namesOf(40);
 /** It prefers the former owner, `node-1`. */

@@ -2,7 +2,7 @@
 // With `quorum`, a standby waits on the smaller side, where the name's first holders are, while the larger side owns the name.
 
 import { expect } from 'chai';
-import { amongOwners, byDistance, claimAt } from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, claimAt } from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, claimAt, ownersSeenBy } from '../../support/owner-nodes.js';
+import { amongOwners, claimAt, ownersSeenBy } from '../../support/owners.js';
 import { sizeOf } from '../../support/size-of.js';
 
 describe('the result of a claim', () => {

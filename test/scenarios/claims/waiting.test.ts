@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, claimAt, hostRange, ownersSeenBy } from '../../support/owner-nodes.js';
+import { amongOwners, claimAt, hostRange, ownersSeenBy } from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 

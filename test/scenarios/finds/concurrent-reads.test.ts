@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Contact, FindOptions } from '../../../src/index.js';
-import { amongOwners, byDistance, ownersSeenBy } from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, ownersSeenBy } from '../../support/owners.js';
 
 const name = 'cart-0';
 const arbiter = (a: Contact | undefined, b: Contact) => (a && Number(a.data) > Number(b.data) ? a : b);

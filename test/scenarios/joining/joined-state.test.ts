@@ -4,7 +4,7 @@
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { world } from '../../support/settled-network.js';
+import { world } from '../../support/settled-group.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { hostAttested } from '../../support/unattested.js';
 

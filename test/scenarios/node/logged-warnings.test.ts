@@ -5,14 +5,7 @@ import { expect } from 'chai';
 import { pino } from 'pino';
 import { actors } from '../../../src/actors/index.js';
 import type { Disgover } from '../../../src/index.js';
-import {
-  amongOwners,
-  claimAll,
-  claimAt,
-  hostRange,
-  namesOf,
-  ownersSeenBy,
-} from '../../support/owner-nodes.js';
+import { amongOwners, claimAll, claimAt, hostRange, namesOf, ownersSeenBy } from '../../support/owners.js';
 import type { SimulatedGroup, StartOptions } from '../../support/simulated-group.js';
 
 const [DEBUG, INFO, WARN] = [20, 30, 40];

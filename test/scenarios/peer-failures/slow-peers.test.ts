@@ -3,14 +3,7 @@
 import { expect } from 'chai';
 import { joinCluster } from '../../../src/cluster/index.js';
 import type { ClaimResult, Disgover } from '../../../src/index.js';
-import {
-  amongOwners,
-  areMine,
-  claimAll,
-  hostRange,
-  namesOf,
-  ownersSeenBy,
-} from '../../support/owner-nodes.js';
+import { amongOwners, areMine, claimAll, hostRange, namesOf, ownersSeenBy } from '../../support/owners.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 

@@ -1,14 +1,7 @@
 // @slow
 
 import { expect } from 'chai';
-import {
-  amongOwners,
-  byDistance,
-  claimAt,
-  hostRange,
-  namesOf,
-  ownersSeenBy,
-} from '../../support/owner-nodes.js';
+import { amongOwners, byDistance, claimAt, hostRange, namesOf, ownersSeenBy } from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('beside a machine that has vanished', () => {

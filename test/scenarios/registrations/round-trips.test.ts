@@ -1,7 +1,7 @@
 // @slow
 
 import { expect } from 'chai';
-import { amongOwners, hostRange, namesOf } from '../../support/owner-nodes.js';
+import { amongOwners, hostRange, namesOf } from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { idOf } from '../../../src/index.js';
-import { amongOwners, claimAll, claimAt, namesOf, ownersSeenBy, withKey } from '../../support/owner-nodes.js';
+import { amongOwners, claimAll, claimAt, namesOf, ownersSeenBy, withKey } from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 
 for (const [count, replicas] of [

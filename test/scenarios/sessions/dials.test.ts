@@ -5,7 +5,7 @@ import { promiseHooks } from 'node:v8';
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { renamed } from '../../support/renamed.js';
-import { ROUND_TRIP_MS, SILENCE_MS, world } from '../../support/settled-network.js';
+import { ROUND_TRIP_MS, SILENCE_MS, world } from '../../support/settled-group.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('a find without open sessions', () => {

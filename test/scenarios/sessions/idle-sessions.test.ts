@@ -6,7 +6,7 @@ import { type SimulatedNetworkOptions, VirtualRuntime } from '../../../src/testi
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { amongOwners } from '../../support/owner-nodes.js';
+import { amongOwners } from '../../support/owners.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 import { hostAttested } from '../../support/unattested.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { type Contact, idOf } from '../../../src/index.js';
-import { amongOwners, hostRange } from '../../support/owner-nodes.js';
+import { amongOwners, hostRange } from '../../support/owners.js';
 import type { SimulatedGroup, StartOptions } from '../../support/simulated-group.js';
 
 const name = 'seen';

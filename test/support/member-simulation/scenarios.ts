@@ -2,7 +2,7 @@
 
 import type { MembersParts } from './parts.js';
 import type { SimulatedMember } from './simulated-member.js';
-import { World } from './world.js';
+import { World } from './simulation.js';
 
 const MINUTE_MS = 60_000;
 /** Of news that is sent for itself. */

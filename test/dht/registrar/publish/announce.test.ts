@@ -9,8 +9,8 @@ import { type AnnounceDeps, announce, withdraw } from '../../../../src/dht/regis
 import { encodedNodeOf } from '../../../support/contacts.js';
 import { expectCode } from '../../../support/expect-code.js';
 import { LookupNetwork, type LookupNetworkOptions } from '../../../support/lookup-network.js';
-import { partsOfHolder } from '../../../support/played-node.js';
 import { addressOf } from '../../../support/sessions.js';
+import { partsOfHolder } from '../../../support/stub-deps.js';
 
 class Announced extends LookupNetwork {
   readonly refusals: Refusal[] = [];

@@ -10,7 +10,7 @@ import {
   hostRange,
   namesOf,
   ownersSeenBy,
-} from '../../support/owner-nodes.js';
+} from '../../support/owners.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const names = namesOf(100);

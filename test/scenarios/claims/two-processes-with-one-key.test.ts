@@ -10,7 +10,7 @@ import {
   namesOf,
   ownersSeenBy,
   withKey,
-} from '../../support/owner-nodes.js';
+} from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 

@@ -10,7 +10,7 @@ import {
   hostRange,
   namesOf,
   withKey,
-} from '../../support/owner-nodes.js';
+} from '../../support/owners.js';
 
 const WAITING = { leaseMs: 5_000, wait: true };
 
