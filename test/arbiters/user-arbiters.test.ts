@@ -2,7 +2,11 @@
 
 import { expect } from 'chai';
 import type { ArbiterFunction } from '../../src/base/contracts/arbiter.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { Arbitration } from '../../src/dht/contacts/arbitrate.js';
+import type { Contact } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
 
 const id = idOf('foo');
 
@@ -24,25 +28,57 @@ const workerNodes: ArbiterFunction = (incumbent: any, candidate: any) => {
   return incumbent;
 };
 
+/** The contact that a node with this arbiter keeps. The node must find no fault with the arbiter. */
+function kept(arbiter: ArbiterFunction, incumbent: Contact | undefined, candidate: Contact): Contact {
+  const faults: unknown[] = [];
+  const arbitration = new Arbitration(
+    arbiter,
+    () => 0,
+    (fault) => faults.push(fault),
+  );
+  const { contact } = arbitration.decide(
+    incumbent && EncodedContact.from(incumbent),
+    EncodedContact.from(candidate),
+  );
+  expect(faults).to.deep.equal([]);
+  return contact;
+}
+
+/** Each contact is registered by a host of its own, in turn. Then all nodes must find `data`. */
+function expectFound(arbiter: ArbiterFunction, contacts: readonly Contact[], data: unknown) {
+  return new SimulatedGroup(1, { arbiter }).run(async (group) => {
+    await group.startMany(contacts.length + 1);
+    for (const [i, contact] of contacts.entries()) await group.get(`node-${i}`).register(contact);
+    for (const node of group.all) expect((await node.find(id, { fresh: true }))?.data).to.deep.equal(data);
+  });
+}
+
 describe('a counter written by a user', () => {
   const clocked = (vectorClock: number) => ({ id, vectorClock });
 
+  it('makes a group find the later of two contacts with the highest clock', () =>
+    expectFound(
+      counter,
+      [5, 5, 4].map((clock, data) => ({ ...clocked(clock), data })),
+      1,
+    ));
+
   it('takes the candidate when there is no incumbent, or one without a clock', () => {
-    const candidate = { id };
-    expect(counter(undefined, candidate)).to.equal(candidate);
-    expect(counter({ id }, candidate)).to.equal(candidate);
+    const candidate = { id, data: 'new' };
+    expect(kept(counter, undefined, candidate)).to.deep.equal(candidate);
+    expect(kept(counter, { id }, candidate)).to.deep.equal(candidate);
   });
 
   it('takes the candidate whose clock is at least that of the incumbent', () => {
-    const [five, again, six] = [clocked(5), clocked(5), clocked(6)];
-    expect(counter(five, six)).to.equal(six);
-    expect(counter(five, again)).to.equal(again);
+    const [five, again, six] = [clocked(5), { ...clocked(5), data: 'again' }, clocked(6)];
+    expect(kept(counter, five, six)).to.deep.equal(six);
+    expect(kept(counter, five, again)).to.deep.equal(again);
   });
 
   it('keeps the incumbent when the clock of the candidate is less, or missing', () => {
     const five = clocked(5);
-    expect(counter(five, clocked(4))).to.equal(five);
-    expect(counter(five, { id })).to.equal(five);
+    expect(kept(counter, five, clocked(4))).to.deep.equal(five);
+    expect(kept(counter, five, { id })).to.deep.equal(five);
   });
 });
 
@@ -53,14 +89,24 @@ describe('a set written by a user', () => {
     transport: { type: 'tcp' },
   });
 
+  it('makes a group find the members of all hosts', () =>
+    expectFound(
+      workerNodes,
+      [
+        { id, data: { workerNodes: { a: 1 } } },
+        { id, data: { workerNodes: { b: 2 } } },
+      ],
+      { workerNodes: { a: 1, b: 2 } },
+    ));
+
   it('takes the candidate when the incumbent has no set', () => {
     const candidate = workers({ a: 1 });
-    expect(workerNodes(undefined, candidate)).to.equal(candidate);
-    expect(workerNodes({ id }, candidate)).to.equal(candidate);
+    expect(kept(workerNodes, undefined, candidate)).to.deep.equal(candidate);
+    expect(kept(workerNodes, { id }, candidate)).to.deep.equal(candidate);
   });
 
   it('merges both sets into a new contact of id and data', () => {
-    expect(workerNodes(workers({ a: 1 }), workers({ b: 2 }))).to.deep.equal({
+    expect(kept(workerNodes, workers({ a: 1 }), workers({ b: 2 }))).to.deep.equal({
       id,
       data: { workerNodes: { a: 1, b: 2 } },
     });
@@ -68,6 +114,6 @@ describe('a set written by a user', () => {
 
   it('keeps the incumbent when the candidate has no set', () => {
     const incumbent = workers({ a: 1 });
-    expect(workerNodes(incumbent, { id })).to.equal(incumbent);
+    expect(kept(workerNodes, incumbent, { id })).to.deep.equal(incumbent);
   });
 });
