@@ -11,7 +11,7 @@ import {
   Sweep,
 } from '../../test/support/built/internals.js';
 import { IdealTables } from '../../test/support/ideal-tables.js';
-import { partsOf } from '../../test/support/stub-deps.js';
+import { stubLookupDeps } from '../../test/support/stub-deps.js';
 
 export interface SweptModelOptions {
   readonly nodes: number;
@@ -67,7 +67,7 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
     const key = 'key' in target ? target.key : keyOf(target.id);
     return { type: 'nodes', requestId: 0, contacts: tables.answer(contact, key), conflicts: [] };
   };
-  const node = partsOf({
+  const node = stubLookupDeps({
     options: { k, alpha: 3, runtime },
     alarms,
     lateMs: 2 * ANSWER_MS,

@@ -8,7 +8,7 @@ import {
   lastWriteWins,
   vectorClock,
 } from '../../test/support/built/internals.js';
-import { partsOfHolder } from '../../test/support/stub-deps.js';
+import { stubContactsDeps } from '../../test/support/stub-deps.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, fresh } from './contacts.js';
 
@@ -26,7 +26,7 @@ const newer = version({ vectorClock: 2, timestamp: 2 });
 
 function contactsWith({ arbiter }: ReturnType<typeof vectorClock>) {
   return new Contacts(
-    partsOfHolder({
+    stubContactsDeps({
       own,
       now,
       arbitration: new Arbitration(arbiter, now, fail),

@@ -22,7 +22,7 @@ const LATENCY_MS = 50;
 const ANYWHERE = { id: idBytesOf(idOf('anywhere')) };
 
 /** Nodes that speak red, several times as many as hold a contact, and a bridge, which speaks blue as well. */
-class Scene {
+class BridgedNetwork {
   readonly nodes = new SimulatedGroup(1, { k: 4 }, { latencyMs: LATENCY_MS });
 
   run(scenario: (bridge: Disgover, red: readonly Disgover[]) => Promise<void>): Promise<void> {
@@ -53,25 +53,25 @@ class Scene {
   }
 }
 
-function hello(scene: Scene, contact: EncodedContact): Message {
-  return helloOf(contact, { group: 'default', nonce: scene.runtime.randomBytes(16) });
+function hello(bridged: BridgedNetwork, contact: EncodedContact): Message {
+  return helloOf(contact, { group: 'default', nonce: bridged.runtime.randomBytes(16) });
 }
 
 /** One that nobody can dial, and that has a bridge look for more than it may. */
 class Flooder {
   readonly end: RawEnd;
-  readonly #scene: Scene;
+  readonly #bridged: BridgedNetwork;
   #requestId = 0;
 
-  constructor(scene: Scene) {
-    this.#scene = scene;
-    this.end = new RawEnd(scene.transport('flooder', 'blue', false));
+  constructor(bridged: BridgedNetwork) {
+    this.#bridged = bridged;
+    this.end = new RawEnd(bridged.transport('flooder', 'blue', false));
   }
 
   async dial(): Promise<RawLink> {
     const link = await this.end.dial('bridge', PORTS.blue);
-    this.end.send(hello(this.#scene, encodedOf('flooder')), link);
-    await this.#scene.runtime.sleep(10 * LATENCY_MS);
+    this.end.send(hello(this.#bridged, encodedOf('flooder')), link);
+    await this.#bridged.runtime.sleep(10 * LATENCY_MS);
     return link;
   }
 
@@ -103,13 +103,13 @@ const errandsOf = (node: Disgover) => sizeOf(node, 'errands');
 
 describe('a peer that asks for too many finds on its behalf', () => {
   it('gets the limit of one session, and RATE_LIMITED for the rest', () => {
-    const scene = new Scene();
-    return scene.run(async (bridge) => {
-      const flooder = new Flooder(scene);
+    const bridged = new BridgedNetwork();
+    return bridged.run(async (bridge) => {
+      const flooder = new Flooder(bridged);
       flooder.flood(await flooder.dial(), 1_000);
-      await scene.runtime.sleep(2 * LATENCY_MS);
+      await bridged.runtime.sleep(2 * LATENCY_MS);
       expect(errandsOf(bridge)).to.equal(limits.findsForOthersPerSession);
-      await scene.runtime.sleep(limits.lookupMs);
+      await bridged.runtime.sleep(limits.lookupMs);
       const { refused, answered } = flooder.answers;
       expect(answered).to.equal(limits.findsForOthersPerSession);
       expect(refused).to.have.length(1_000 - limits.findsForOthersPerSession);
@@ -120,19 +120,19 @@ describe('a peer that asks for too many finds on its behalf', () => {
   });
 
   it("gets at most the global limit over many sessions, and does not block the node's own finds", () => {
-    const scene = new Scene();
-    return scene.run(async (bridge, [host]) => {
+    const bridged = new BridgedNetwork();
+    return bridged.run(async (bridge, [host]) => {
       await (host as Disgover).register({ id: idOf('entity') });
-      const flooder = new Flooder(scene);
+      const flooder = new Flooder(bridged);
       const links: RawLink[] = [];
       for (let i = 0; i < 10; i++) links.push(await flooder.dial());
       for (const link of links) flooder.flood(link, 100);
-      await scene.runtime.sleep(2 * LATENCY_MS);
+      await bridged.runtime.sleep(2 * LATENCY_MS);
       expect(errandsOf(bridge)).to.equal(limits.findsForOthers);
       expect((await bridge.find(idOf('entity'), { fresh: true }))?.id).to.equal(idOf('entity'));
       expect((await (host as Disgover).ping(bridge.contact))?.id).to.equal(bridge.id);
       await flooder.end.close();
-      await scene.runtime.sleep(2 * LATENCY_MS);
+      await bridged.runtime.sleep(2 * LATENCY_MS);
       expect(errandsOf(bridge)).to.equal(0);
     });
   });
@@ -140,27 +140,27 @@ describe('a peer that asks for too many finds on its behalf', () => {
 
 describe('a peer that announces too many contacts through its relay', () => {
   it("is held to the relay's limits of rate and memory @slow", () => {
-    const scene = new Scene();
-    return scene.run(async (bridge) => {
-      const flooder = new Flooder(scene);
+    const bridged = new BridgedNetwork();
+    return bridged.run(async (bridge) => {
+      const flooder = new Flooder(bridged);
       const link = await flooder.dial();
-      await scene.runtime.sleep(SETTLED_MS);
-      const framesBefore = scene.nodes.network.counts.frames;
+      await bridged.runtime.sleep(SETTLED_MS);
+      const framesBefore = bridged.nodes.network.counts.frames;
       const via = { type: 'blue', host: 'bridge', port: PORTS.blue, via: bridge.id };
       flooder.announce(
         link,
         Array.from({ length: sized(2_000, 10_000) }, (_, i) => encodedOf(`e${i}`, { transport: [via] })),
       );
-      await scene.runtime.sleep(2 * LATENCY_MS);
+      await bridged.runtime.sleep(2 * LATENCY_MS);
       expect(sizeOf(bridge, 'relayed')).to.equal(limits.relayedIdsPerSession);
       expect(sizeOf(bridge, 'onward')).to.be.within(1, limits.onwardWaiting);
-      await scene.runtime.sleep(60_000);
+      await bridged.runtime.sleep(60_000);
       // An announce is a walk to the holders of both kinds: some 20 requests here, and as many answers.
       const told = 2 * limits.onwardPerHostPerMinute;
-      expect(scene.nodes.network.counts.frames - framesBefore).to.be.within(told, told * 60);
+      expect(bridged.nodes.network.counts.frames - framesBefore).to.be.within(told, told * 60);
       expect((await bridge.trace(idOf('nothing'))).end).to.equal('closest');
       link.close();
-      await scene.runtime.sleep(2 * LATENCY_MS);
+      await bridged.runtime.sleep(2 * LATENCY_MS);
       expect([sizeOf(bridge, 'relayed'), sizeOf(bridge, 'onward')]).to.deep.equal([0, 0]);
       await flooder.end.close();
     });
@@ -173,11 +173,11 @@ class FalseBridge {
   readonly contact: EncodedContact;
   asked = 0;
 
-  constructor(scene: Scene, name: string, bring: (asked: FindNode) => Partial<Nodes> | undefined) {
+  constructor(bridged: BridgedNetwork, name: string, bring: (asked: FindNode) => Partial<Nodes> | undefined) {
     this.contact = encodedOf(name, { transport: { type: 'blue', host: name, port: PORTS.blue } });
-    this.end = new RawEnd(scene.transport(name, 'blue'));
+    this.end = new RawEnd(bridged.transport(name, 'blue'));
     this.end.answer = (message, link) => {
-      if (message.type === 'hello') this.end.send(hello(scene, this.contact), link);
+      if (message.type === 'hello') this.end.send(hello(bridged, this.contact), link);
       if (message.type === 'ping')
         this.end.send({ type: 'pong', requestId: message.requestId, contact: this.contact }, link);
       if (message.type !== 'findNode') return;
@@ -200,13 +200,13 @@ describe('false bridges', () => {
     'only point to further nodes': () => ({ knowsOutOfReach: true }),
   })) {
     it(`that ${how} do not stop a find from asking the next bridge @slow`, () => {
-      const scene = new Scene();
-      return scene.run(async (bridge, red) => {
-        const liars = ['a', 'b'].map((name) => new FalseBridge(scene, name, bring));
+      const bridged = new BridgedNetwork();
+      return bridged.run(async (bridge, red) => {
+        const liars = ['a', 'b'].map((name) => new FalseBridge(bridged, name, bring));
         for (const liar of liars) await liar.end.listen();
-        const tab = await scene.join('tab', ['blue'], [bridge], false);
+        const tab = await bridged.join('tab', ['blue'], [bridge], false);
         for (const liar of liars) tab.add(liar.contact.contact);
-        await scene.runtime.sleep(SETTLED_MS);
+        await bridged.runtime.sleep(SETTLED_MS);
         expect(tab.routing.size).to.equal(1 + liars.length);
         for (let i = 0; i < FINDS; i++) {
           await (red[i % red.length] as Disgover).register({ id: idOf(`entity-${i}`) });
@@ -220,16 +220,16 @@ describe('false bridges', () => {
   }
 
   it('that are all silent make a find reject within the lookup timeout', () => {
-    const scene = new Scene();
-    return scene.nodes.run(async () => {
-      const liars = ['a', 'b', 'c', 'd', 'e'].map((name) => new FalseBridge(scene, name, () => undefined));
+    const bridged = new BridgedNetwork();
+    return bridged.nodes.run(async () => {
+      const liars = ['a', 'b', 'c', 'd', 'e'].map((name) => new FalseBridge(bridged, name, () => undefined));
       for (const liar of liars) await liar.end.listen();
-      const tab = await scene.join('tab', ['blue'], [], false);
+      const tab = await bridged.join('tab', ['blue'], [], false);
       for (const liar of liars) tab.add(liar.contact.contact);
-      await scene.runtime.sleep(SETTLED_MS);
-      const startMs = scene.runtime.now();
+      await bridged.runtime.sleep(SETTLED_MS);
+      const startMs = bridged.runtime.now();
       await expectCode(tab.find(id, { fresh: true }), 'ERR_LOOKUP_TIMEOUT');
-      expect(scene.runtime.now() - startMs).to.be.at.most(limits.lookupMs);
+      expect(bridged.runtime.now() - startMs).to.be.at.most(limits.lookupMs);
       expect(liars.reduce((sum, { asked }) => sum + asked, 0)).to.equal(limits.onBehalfAsked);
       await expectCode(tab.find(id, { fresh: true, timeoutMs: 3_000 }), 'ERR_LOOKUP_TIMEOUT');
       // That does not count against them: a node that looks for others may have waited in vain itself.

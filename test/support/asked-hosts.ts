@@ -18,7 +18,7 @@ import type { HostAnswer } from '../../src/net/rpc/handlers/ping.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from './contacts.js';
 import { idOf } from './ids.js';
-import { partsOfHolder } from './stub-deps.js';
+import { stubContactsDeps } from './stub-deps.js';
 
 type Asked = Pick<Ping, 'id' | 'digests' | 'question'>;
 type Answer = Pick<Pong, 'contact' | 'confirmation' | 'confirmed'> | Error;
@@ -85,7 +85,7 @@ export class AskedHosts {
     this.runtime = runtime;
     this.alarms = new Alarms(runtime);
     this.arbitration = new Arbitration(arbiter, now, () => {}, isPart);
-    this.contacts = new Contacts(partsOfHolder({ own, now, arbitration: this.arbitration }));
+    this.contacts = new Contacts(stubContactsDeps({ own, now, arbitration: this.arbitration }));
     const deps = {
       options: { runtime },
       alarms: this.alarms,

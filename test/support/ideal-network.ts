@@ -14,7 +14,7 @@ import { BusyRuntime } from './busy-runtime.js';
 import { encodedNodeOf } from './contacts.js';
 import { IdealTables } from './ideal-tables.js';
 import { keyOfName } from './ids.js';
-import { partsOf } from './stub-deps.js';
+import { stubLookupDeps } from './stub-deps.js';
 
 export interface Request {
   readonly to: EncodedContact;
@@ -44,7 +44,7 @@ export class IdealNetwork {
     const random = () => this.runtime.integer(2 ** 31) / 2 ** 31;
     this.tables = new IdealTables(this.nodes, { k, random });
     const own = keyOfName('host');
-    const node = partsOf({
+    const node = stubLookupDeps({
       options: { k, alpha: 3, runtime: this.runtime },
       alarms: this.alarms,
       findNode: (to, query, { signal }) => this.findNode(to, query, signal),

@@ -12,11 +12,11 @@ import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { contactOf } from './contacts.js';
 import { idOf, keyOfName } from './ids.js';
-import { type PlayedNode, partsOf } from './stub-deps.js';
+import { type LookupStubs, stubLookupDeps } from './stub-deps.js';
 import { type Network, type Topology, topology } from './topology.js';
 
 export interface LookupNetworkOptions
-  extends Partial<Pick<PlayedNode, 'bootstrap' | 'findNode' | 'isEligible'>> {
+  extends Partial<Pick<LookupStubs, 'bootstrap' | 'findNode' | 'isEligible'>> {
   readonly k?: number;
   /** Distances of the nodes in our own table. */
   readonly start: readonly number[];
@@ -72,7 +72,7 @@ export class LookupNetwork {
   constructor({ start, knows = {}, k = 3, bridging, bridges = [], ...node }: LookupNetworkOptions) {
     this.network = topology(this.target, knows, bridging);
     this.table = [...start];
-    const deps = partsOf({
+    const deps = stubLookupDeps({
       options: { k, alpha: 2, runtime: this.runtime },
       alarms: this.alarms,
       findNode: (contact, query, { signal }) => this.#answer(contact, query, signal),

@@ -6,7 +6,10 @@ import { sized } from './size.js';
 export const ROUND_TRIP_MS = 50;
 export const SILENCE_MS = 70_000;
 
-export function world(scenario: (nodes: SimulatedGroup) => Promise<void>, options: StartOptions = {}) {
+export function inSettledGroup(
+  scenario: (nodes: SimulatedGroup) => Promise<void>,
+  options: StartOptions = {},
+) {
   const nodes = new SimulatedGroup(3, options, { latencyMs: ROUND_TRIP_MS / 2 });
   return nodes.run(async () => {
     await nodes.startMany(sized(32, 60));

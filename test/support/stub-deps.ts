@@ -1,4 +1,4 @@
-// The parts of a node that walks and contacts need, where the network around it is played: by a model of many nodes, or by a test.
+// The dependencies of `LookupRunner` and `Contacts`, for tests and models that run them without a whole node.
 
 import type { Key } from '../../src/base/id/key.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
@@ -6,7 +6,7 @@ import type { Conflict, Equivocation } from '../../src/dht/contacts/conflict.js'
 import type { ContactsDeps } from '../../src/dht/contacts/deps.js';
 import type { LookupRunnerDeps } from '../../src/dht/lookup/lookup-runner.js';
 
-export interface PlayedNode
+export interface LookupStubs
   extends Pick<LookupRunnerDeps, 'alarms' | 'findNode'>,
     Partial<Pick<LookupRunnerDeps, 'findThrough' | 'bridges' | 'bootstrap'>> {
   readonly options: Omit<LookupRunnerDeps['options'], 'transports'>;
@@ -19,7 +19,7 @@ export interface PlayedNode
   readonly onLookup?: LookupRunnerDeps['routing']['recordLookup'];
 }
 
-export function partsOf(node: PlayedNode): LookupRunnerDeps {
+export function stubLookupDeps(node: LookupStubs): LookupRunnerDeps {
   const { options, start, isEligible, lateMs = 100, networkSize = Number.POSITIVE_INFINITY } = node;
   return {
     options: { ...options, transports: [{ name: 'memory' }] },
@@ -48,8 +48,8 @@ export function partsOf(node: PlayedNode): LookupRunnerDeps {
   };
 }
 
-/** The parts of a node that its contacts need. What is not given does nothing. */
-export interface PlayedHolder extends Pick<ContactsDeps, 'arbitration' | 'admission'> {
+/** A callback that is not given does nothing. */
+export interface ContactsStubs extends Pick<ContactsDeps, 'arbitration' | 'admission'> {
   readonly own: EncodedContact;
   readonly now: () => number;
   readonly onConflict?: (conflict: Conflict) => void;
@@ -58,7 +58,7 @@ export interface PlayedHolder extends Pick<ContactsDeps, 'arbitration' | 'admiss
   readonly onClaimRefused?: ContactsDeps['dispatcher']['onChallenged'];
 }
 
-export function partsOfHolder(holder: PlayedHolder): ContactsDeps {
+export function stubContactsDeps(holder: ContactsStubs): ContactsDeps {
   const { own, now, arbitration, admission, onConflict, onEquivocation } = holder;
   const heard = { conflict: onConflict, equivocation: onEquivocation };
   return {

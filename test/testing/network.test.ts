@@ -9,7 +9,7 @@ import { bytes, type Recorder, record } from '../support/recorder.js';
 
 const { signal } = new AbortController();
 
-class World {
+class RawHosts {
   readonly runtime: VirtualRuntime;
   readonly network: SimulatedNetwork;
   readonly #startMs: number;
@@ -51,7 +51,7 @@ const lost = [{ code: 'LINK_LOST' }];
 describe('SimulatedNetwork', () => {
   describe('its latency', () => {
     it('applies once to a frame, and twice to a dial', async () => {
-      const world = new World({ latencyMs: 25 });
+      const world = new RawHosts({ latencyMs: 25 });
       const { near, atFar } = await world.pair();
       expect(world.elapsedMs).to.equal(50);
       near.send(bytes('frame'));
@@ -62,7 +62,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('lets the listener accept a link before the dial resolves', async () => {
-      const world = new World({ latencyMs: 10 });
+      const world = new RawHosts({ latencyMs: 10 });
       let acceptedMs = 0;
       const info = await world.listen('b', () => {
         acceptedMs = world.elapsedMs;
@@ -74,7 +74,7 @@ describe('SimulatedNetwork', () => {
 
     it('is spread between two bounds, or drawn by a function of the two hosts', async () => {
       const arrivals = async (latencyMs: SimulatedNetworkOptions['latencyMs']) => {
-        const world = new World({ latencyMs: latencyMs ?? 0 });
+        const world = new RawHosts({ latencyMs: latencyMs ?? 0 });
         const { near, far } = await world.pair();
         const seen: number[] = [];
         for (let count = 0; count < 200; count++) {
@@ -95,7 +95,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('lets no frame overtake another of its direction', async () => {
-      const world = new World({ latencyMs: { min: 0, max: 100 } });
+      const world = new RawHosts({ latencyMs: { min: 0, max: 100 } });
       const { near, far, atNear, atFar } = await world.pair();
       const names = Array.from({ length: 300 }, (_, name) => `${name}`);
       for (const name of names) {
@@ -111,7 +111,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('of zero still delivers each frame in a later event', async () => {
-      const world = new World({ latencyMs: 0 });
+      const world = new RawHosts({ latencyMs: 0 });
       const { near, atFar } = await world.pair();
       near.send(bytes('x'));
       await null;
@@ -123,7 +123,7 @@ describe('SimulatedNetwork', () => {
 
   describe('its loss', () => {
     it('takes its share of frames, and leaves the others in order', async () => {
-      const world = new World({ loss: 0.3 });
+      const world = new RawHosts({ loss: 0.3 });
       const { near, atFar } = await world.pair();
       for (let name = 0; name < 1_000; name++) near.send(bytes(`${name}`));
       await world.runtime.advance(10);
@@ -134,7 +134,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('affects neither dials nor the close of a link', async () => {
-      const world = new World({ loss: 1 });
+      const world = new RawHosts({ loss: 1 });
       const { near, atFar } = await world.pair();
       near.send(bytes('x'));
       near.close();
@@ -145,7 +145,7 @@ describe('SimulatedNetwork', () => {
 
   describe('a partition', () => {
     it('swallows frames until it is healed, and ends no link', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const { near, far, atNear, atFar } = await world.pair();
       world.network.partition(['a', 'x'], ['b']);
       near.send(bytes('lost'));
@@ -160,7 +160,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('separates every group from every other, and nobody within a group or in none', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const hosts = ['a', 'b', 'c', 'd', 'e'];
       const infos = new Map<string, TransportInfo>();
       for (const host of hosts) infos.set(host, await world.listen(host));
@@ -182,7 +182,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('lets a dial hang until its signal aborts', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const info = await world.listen('b');
       world.network.partition(['a'], ['b']);
       const controller = new AbortController();
@@ -195,7 +195,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('in one direction lets the other pass', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const { near, far, atNear, atFar } = await world.pair();
       world.network.cut(['a'], ['b']);
       near.send(bytes('lost'));
@@ -206,7 +206,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('hides a closed end until the other end sends a frame', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const { near, far, atFar } = await world.pair();
       world.network.partition(['a'], ['b']);
       near.close();
@@ -224,7 +224,7 @@ describe('SimulatedNetwork', () => {
   });
 
   describe('a dial that reaches no listener', () => {
-    async function outcomeOf(world: World, info: TransportInfo): Promise<string> {
+    async function outcomeOf(world: RawHosts, info: TransportInfo): Promise<string> {
       let outcome = 'silent';
       let atNear: Recorder | undefined;
       world
@@ -245,7 +245,7 @@ describe('SimulatedNetwork', () => {
 
     for (const failure of ['refused', 'silent', 'error', 'hang-up'] as const) {
       it(`ends as "${failure}" at a cut in either direction and after a silent crash, if cuts says so`, async () => {
-        const world = new World({ cuts: failure });
+        const world = new RawHosts({ cuts: failure });
         const info = await world.listen('b');
         for (const [from, to] of [
           ['a', 'b'],
@@ -261,7 +261,7 @@ describe('SimulatedNetwork', () => {
       });
 
       it(`ends as "${failure}" at a closed port, if closedPorts says so`, async () => {
-        const world = new World({ closedPorts: failure });
+        const world = new RawHosts({ closedPorts: failure });
         expect(await outcomeOf(world, { type: 'memory', host: 'b', port: 1 })).to.equal(failure);
         expect(world.network.openEnds).to.equal(0);
       });
@@ -269,7 +269,7 @@ describe('SimulatedNetwork', () => {
 
     it('cannot be given an unknown outcome', () => {
       for (const option of ['cuts', 'closedPorts'])
-        expect(() => new World({ [option]: 'reset' }))
+        expect(() => new RawHosts({ [option]: 'reset' }))
           .to.throw()
           .with.property('code', 'ERR_BAD_OPTION');
     });
@@ -277,7 +277,7 @@ describe('SimulatedNetwork', () => {
 
   describe('a cut that hangs up', () => {
     it('closes only the end of a link that sends across it', async () => {
-      const world = new World({ cuts: 'hang-up' });
+      const world = new RawHosts({ cuts: 'hang-up' });
       const { near, atNear, atFar } = await world.pair();
       world.network.partition(['a'], ['b']);
       near.send(bytes('frame'));
@@ -288,7 +288,7 @@ describe('SimulatedNetwork', () => {
 
   describe('a frozen host', () => {
     it('accepts links and frames, and sends nothing until it is thawed', async () => {
-      const world = new World();
+      const world = new RawHosts();
       world.network.freeze('b');
       const { near, far, atNear, atFar } = await world.pair();
       near.send(bytes('question'));
@@ -305,7 +305,7 @@ describe('SimulatedNetwork', () => {
 
   describe('a frozen host that dials', () => {
     it('hangs until its signal aborts', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const accepted: Link[] = [];
       const info = await world.listen('b', (link) => accepted.push(link));
       world.network.freeze('a');
@@ -319,7 +319,7 @@ describe('SimulatedNetwork', () => {
 
   describe('an aborted dial', () => {
     it('ends the link that the other end has accepted already', async () => {
-      const world = new World({ latencyMs: 10 });
+      const world = new RawHosts({ latencyMs: 10 });
       const accepted: Recorder[] = [];
       const info = await world.listen('b', (link) => accepted.push(record(link)));
       const controller = new AbortController();
@@ -335,7 +335,7 @@ describe('SimulatedNetwork', () => {
 
   describe('a crashed host', () => {
     it('closes its links at the peers after the latency, behind the frames in flight', async () => {
-      const world = new World({ latencyMs: 40 });
+      const world = new RawHosts({ latencyMs: 40 });
       const { far, near, atNear, atFar } = await world.pair();
       near.send(bytes('x'));
       far.send(bytes('last words'));
@@ -351,7 +351,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('tells its peers nothing if it is silent, until it is restarted', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const { near, atNear } = await world.pair();
       world.network.crash('b', { silent: true });
       near.send(bytes('x'));
@@ -364,7 +364,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('cannot be dialled, nor dial, nor complete a dial', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const [a, b] = [await world.listen('a'), await world.listen('b')];
       const dial = (from: string, to: TransportInfo) => world.transport(from, 2).dial(to, { signal });
       const inTime = dial('a', b);
@@ -380,7 +380,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('is reached again once it was restarted and somebody listens anew', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const before = world.transport('b');
       const info = (await before.listen(record)) as TransportInfo;
       world.network.crash('b');
@@ -394,7 +394,7 @@ describe('SimulatedNetwork', () => {
     });
 
     it('does not end the links of a host whose name only begins alike', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const info = await world.listen('bb');
       world.network.crash('b');
       expect((await world.runtime.run(world.transport('a').dial(info, { signal }))).remote).to.equal('bb:1');
@@ -403,7 +403,7 @@ describe('SimulatedNetwork', () => {
 
   describe('its counts', () => {
     it('cover dials, links, frames and bytes', async () => {
-      const world = new World();
+      const world = new RawHosts();
       const { near, far } = await world.pair();
       near.send(bytes('12345'));
       far.send(bytes('123'));
@@ -423,7 +423,7 @@ describe('SimulatedNetwork', () => {
       lastWord = 'bye',
       latencyMs: Latency = { min: 1, max: 60 },
     ): Promise<string> {
-      const world = new World({ latencyMs, loss: 0.05 }, seed);
+      const world = new RawHosts({ latencyMs, loss: 0.05 }, seed);
       const { runtime, network } = world;
       const echo = (link: Link) => {
         const onFrame = (frame: Uint8Array) => link.send(frame);

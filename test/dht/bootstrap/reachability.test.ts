@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { quietWorld } from '../../support/quiet-world.js';
-import type { SimulatedGroup } from '../../support/simulated-group.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { backlogged, hostAttested } from '../../support/unattested.js';
 
 function start(nodes: SimulatedGroup, host: string, wrap = (transport: Transport) => transport) {
@@ -13,7 +12,7 @@ function start(nodes: SimulatedGroup, host: string, wrap = (transport: Transport
 describe('the state of a node', () => {
   for (const count of [2, 30])
     it(`is isolated for as long as none of ${count} peers can dial it, and its finds still work`, () =>
-      quietWorld(async (nodes) => {
+      new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
         for (let i = 0; i < count; i++) await start(nodes, `node-${i}`);
         const { id } = await nodes.get('node-1').register({});
         let isBlocked = true;
@@ -32,7 +31,7 @@ describe('the state of a node', () => {
       }));
 
   it('stays joined if only its seed cannot dial it', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       await start(nodes, 'node-0', (inner) => ({
         ...inner,
         dial: (info, call) => inner.dial(info.host === 'new' ? { ...info, port: 2 } : info, call),
@@ -44,7 +43,7 @@ describe('the state of a node', () => {
     }));
 
   it('is reported within 40 s of a cut, although nobody reads it', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       await nodes.startMany(4);
       const states: string[] = [];
       nodes.get('node-3').on('state', ({ state }) => states.push(state));

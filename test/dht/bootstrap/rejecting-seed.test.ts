@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
 import { idOf } from '../../support/ids.js';
-import { quietWorld } from '../../support/quiet-world.js';
-import type { SimulatedGroup, StartOptions } from '../../support/simulated-group.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const secret = new Uint8Array(32).map((_, i) => 7 * i);
 const claim = (node: Disgover) =>
@@ -28,7 +27,7 @@ describe('a new node that may run alone', () => {
   };
   for (const [code, options] of Object.entries(causes))
     it(`claims nothing while its seed rejects it with ${code}, says why, and does not stop the seed`, () =>
-      quietWorld(async (nodes) => {
+      new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
         const { first, second } = await startInTurn(nodes, options);
         expect([first.state, second.state]).to.deep.equal(['alone', 'isolated']);
         expect([await claim(first), await claim(second)]).to.deep.equal([true, 'ERR_CLAIM_UNDECIDED']);
@@ -38,20 +37,20 @@ describe('a new node that may run alone', () => {
       }));
 
   it('runs alone beside a node of another group', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const { second } = await startInTurn(nodes, { group: 'other', secret });
       expect(await claim(second)).to.equal(true);
     }));
 
   it('runs alone once the rejecting seed has exited', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const { first, second } = await startInTurn(nodes, { secret });
       await first.close();
       expect(await claim(second)).to.equal(true);
     }));
 
   it('runs alone only after the rejecting seed has been silent for 30 s', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const { second } = await startInTurn(nodes, { secret });
       nodes.cutOff('first', { from: ['second'] });
       await nodes.runtime.sleep(30_000);

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { quietWorld } from '../../support/quiet-world.js';
-import type { SimulatedGroup } from '../../support/simulated-group.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 /** Starts a node with the seed `app`. A dial of that name connects to the first of `hosts`. */
 function startReplica(nodes: SimulatedGroup, host: string, hosts: () => string[], options = {}) {
@@ -27,7 +26,7 @@ describe('a seed with a host name', () => {
     ['its neighbour', 1],
   ] as const)
     it(`gives one group if the name leads each replica to ${first} first`, () =>
-      quietWorld(async (nodes) => {
+      new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
         await Promise.all(
           HOSTS.map((host, i) =>
             startReplica(nodes, host, () => [HOSTS[i ^ flip] as string, ...HOSTS], { expect: 1 }),
@@ -38,7 +37,7 @@ describe('a seed with a host name', () => {
       }));
 
   it('is asked again after it has led to the node itself, without any refusal', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       let hosts = [A];
       const node = await startReplica(nodes, A, () => hosts);
       const refusals: unknown[] = [];
@@ -52,7 +51,7 @@ describe('a seed with a host name', () => {
     }));
 
   it('joins at its start through a load balancer that chooses the node itself first', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       await nodes.start(B);
       const choices = [A, A];
       const node = await startReplica(nodes, A, () => [choices.pop() ?? B], { expect: 1 });
@@ -60,7 +59,7 @@ describe('a seed with a host name', () => {
     }));
 
   it('forgets an address that the name no longer has', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       let hosts = [B, A, C];
       await nodes.start(B);
       const node = await startReplica(nodes, A, () => hosts);
@@ -72,7 +71,7 @@ describe('a seed with a host name', () => {
     }));
 
   it('gets no advice to run alone, unlike a node without seeds', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const advice: boolean[] = [];
       for (const node of [await startReplica(nodes, A, () => [A]), await nodes.start(B)]) {
         const error = await node.claim({ name: 'job' }).catch((thrown) => thrown);

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { quietWorld } from '../../support/quiet-world.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('the start of a node', () => {
   it('takes under 2 s throughout a deploy of 50 nodes whose old addresses fall silent', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const { runtime } = nodes;
       await nodes.startMany(51);
       const { id } = await nodes.get('node-0').register({});
@@ -20,7 +20,7 @@ describe('the start of a node', () => {
     })).timeout(60_000);
 
   it('lets new holders find the names of a very slow host at once', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const options = { replicas: 3 };
       nodes.network.latencyMs = (_, from, to) => ((from === 'far') === (to === 'far') ? 1 : 750);
       for (const host of ['a', 'b', 'c', 'far']) await nodes.start(host, ['a'], options);
@@ -35,7 +35,7 @@ describe('the start of a node', () => {
     }));
 
   it('does not wait for a very slow node, but still meets it', () =>
-    quietWorld(async (nodes) => {
+    new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       await nodes.startMany(5);
       nodes.network.latencyMs = (_, from, to) => ([from, to].includes('node-4') ? 750 : 1);
       const node = await nodes.start('new', ['node-0']);

@@ -17,7 +17,7 @@ import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 import { type Observation, observe, served } from '../../support/observe.js';
-import { partsOfHolder } from '../../support/stub-deps.js';
+import { stubContactsDeps } from '../../support/stub-deps.js';
 
 const START = 1_000_000;
 const ttlMs = limits.registrationMs;
@@ -54,7 +54,7 @@ class Node {
       return admission?.(candidate, context) ?? this.verdict;
     };
     this.contacts = new Contacts(
-      partsOfHolder({
+      stubContactsDeps({
         own,
         now,
         arbitration: new Arbitration(arbiter, now, onFault),

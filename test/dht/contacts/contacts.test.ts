@@ -12,7 +12,7 @@ import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 import { type Observation, observe, served } from '../../support/observe.js';
-import { partsOfHolder } from '../../support/stub-deps.js';
+import { stubContactsDeps } from '../../support/stub-deps.js';
 
 const HOUR = limits.registrationMs;
 const START = 1_000_000;
@@ -40,7 +40,7 @@ class Node {
   constructor(arbiter: ArbiterFunction = vectorClock().arbiter) {
     const now = () => this.now;
     this.contacts = new Contacts(
-      partsOfHolder({
+      stubContactsDeps({
         own,
         now,
         arbitration: new Arbitration(arbiter, now, (fault) => this.faults.push(fault)),

@@ -9,7 +9,7 @@ import { Contacts } from '../../../src/dht/contacts/contacts.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 import { type Observation, observe, served } from '../../support/observe.js';
-import { partsOfHolder } from '../../support/stub-deps.js';
+import { stubContactsDeps } from '../../support/stub-deps.js';
 
 const HOUR = limits.registrationMs;
 const id = idOf('printing');
@@ -35,7 +35,7 @@ class Node {
       throw new Error(`unexpected: ${JSON.stringify(event)}`);
     };
     this.contacts = new Contacts(
-      partsOfHolder({
+      stubContactsDeps({
         own,
         now,
         arbitration: new Arbitration(arbiter, now, unexpected, arbiterParts),

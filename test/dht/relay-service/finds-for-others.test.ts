@@ -11,7 +11,7 @@ const id = idOf('thing');
 const asker = () => ({}) as Session;
 
 /** Finds that last until a test ends them. */
-class World {
+class PendingFinds {
   readonly ends: ((found: string | Error | undefined) => void)[] = [];
   readonly signals: Abortable[] = [];
   readonly finds = new FindsForOthers<string>((_id, _wanted, signal) => {
@@ -27,7 +27,7 @@ const isRefused = (outcome: unknown): boolean =>
 
 describe('FindsForOthers', () => {
   it('resolve to the found contact, or to undefined', async () => {
-    const { finds, ends } = new World();
+    const { finds, ends } = new PendingFinds();
     const outcomes = ['there', undefined].map((found) => {
       const running = finds.run(id, asker(), ANY_COPY);
       ends.at(-1)?.(found);
@@ -38,7 +38,7 @@ describe('FindsForOthers', () => {
   });
 
   it('are limited for each session', async () => {
-    const { finds, ends } = new World();
+    const { finds, ends } = new PendingFinds();
     const session = asker();
     const running = Array.from({ length: limits.findsForOthersPerSession }, () =>
       finds.run(id, session, ANY_COPY),
@@ -51,14 +51,14 @@ describe('FindsForOthers', () => {
   });
 
   it('are limited in total', () => {
-    const { finds } = new World();
+    const { finds } = new PendingFinds();
     for (let i = 0; i < limits.findsForOthers; i++)
       expect(isRefused(finds.run(id, asker(), ANY_COPY))).to.equal(false);
     expect(isRefused(finds.run(id, asker(), ANY_COPY))).to.equal(true);
   });
 
   it('end with the session of the asking node', async () => {
-    const { finds, ends, signals } = new World();
+    const { finds, ends, signals } = new PendingFinds();
     const [gone, there] = [asker(), asker()];
     const running = finds.run(id, gone, ANY_COPY);
     finds.run(id, there, ANY_COPY);
@@ -74,7 +74,7 @@ describe('FindsForOthers', () => {
       ['NO_NODES', false],
       ['BUSY', true],
     ] as const) {
-      const { finds, ends } = new World();
+      const { finds, ends } = new PendingFinds();
       const running = finds.run(id, asker(), ANY_COPY);
       ends[0]?.(new DisgoverError(code, 'x'));
       const outcome = await running;
@@ -83,7 +83,7 @@ describe('FindsForOthers', () => {
   });
 
   it('reject with an internal error', async () => {
-    const { finds, ends } = new World();
+    const { finds, ends } = new PendingFinds();
     const failing = finds.run(id, asker(), ANY_COPY) as Promise<unknown>;
     ends[0]?.(new TypeError('a bug'));
     const fault = await failing.catch((reason) => reason);

@@ -21,7 +21,7 @@ const things = (count: number, name = 'thing') =>
   Array.from({ length: count }, (_, i) => encodedOf(`${name}-${i}`));
 
 /** A relay that tells its holders in `tellMs`. */
-class World {
+class StubbedRelay {
   readonly runtime = new VirtualRuntime();
   readonly told: string[] = [];
   readonly beyond = { is: true };
@@ -50,7 +50,7 @@ const nameIn = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(1, 1 + 
 
 describe('Forwarder', () => {
   it('forwards the announces and withdrawals of a host', async () => {
-    const { forwarder, runtime, told } = new World();
+    const { forwarder, runtime, told } = new StubbedRelay();
     const host = session();
     forwarder.add('announced', encodedOf('a'), host);
     forwarder.add('withdrawn', encodedOf('a'), host);
@@ -60,9 +60,9 @@ describe('Forwarder', () => {
   });
 
   it('skips an announce that a host repeats while it is being forwarded', async () => {
-    const world = new World();
-    world.tellMs = 100;
-    const { forwarder, runtime, told } = world;
+    const relay = new StubbedRelay();
+    relay.tellMs = 100;
+    const { forwarder, runtime, told } = relay;
     const host = session();
     const say = async (how: 'announced' | 'withdrawn') => {
       forwarder.add(how, encodedOf('a'), host);
@@ -81,14 +81,14 @@ describe('Forwarder', () => {
   });
 
   it('forwards nothing if the host can reach all holders itself', () => {
-    const { forwarder, told, beyond } = new World();
+    const { forwarder, told, beyond } = new StubbedRelay();
     beyond.is = false;
     forwarder.add('announced', encodedOf('a'), session());
     expect([told, forwarder.size]).to.deep.equal([[], 0]);
   });
 
   it('forwards a burst for each host, and then limits its rate', async () => {
-    const { forwarder, runtime, told } = new World();
+    const { forwarder, runtime, told } = new StubbedRelay();
     const host = session();
     for (const thing of things(3 * PER_MINUTE)) forwarder.add('announced', thing, host);
     await runtime.advance(100);
@@ -102,7 +102,7 @@ describe('Forwarder', () => {
   });
 
   it('does not delay one host for the backlog of another', async () => {
-    const { forwarder, runtime, told } = new World();
+    const { forwarder, runtime, told } = new StubbedRelay();
     const [greedy, modest] = [session(), session()];
     for (const thing of things(1_000, 'greedy')) forwarder.add('announced', thing, greedy);
     forwarder.add('announced', encodedOf('modest'), modest);
@@ -111,51 +111,51 @@ describe('Forwarder', () => {
   });
 
   it('limits the forwards in flight', async () => {
-    const world = new World();
-    world.tellMs = 500;
+    const relay = new StubbedRelay();
+    relay.tellMs = 500;
     for (let i = 0; i < 4; i++)
-      for (const thing of things(10, `host-${i}`)) world.forwarder.add('announced', thing, session());
-    await world.runtime.advance(10_000);
-    expect(world.told).to.have.length(40);
-    expect([world.most, world.forwarder.size]).to.deep.equal([limits.onwardAtOnce, 0]);
+      for (const thing of things(10, `host-${i}`)) relay.forwarder.add('announced', thing, session());
+    await relay.runtime.advance(10_000);
+    expect(relay.told).to.have.length(40);
+    expect([relay.most, relay.forwarder.size]).to.deep.equal([limits.onwardAtOnce, 0]);
   });
 
   it('forwards only the latest waiting change of an id', async () => {
-    const world = new World();
+    const relay = new StubbedRelay();
     const host = session();
-    for (const thing of things(PER_MINUTE)) world.forwarder.add('announced', thing, host);
-    world.forwarder.add('announced', encodedOf('late'), host);
-    world.forwarder.add('withdrawn', encodedOf('late'), host);
-    await world.runtime.advance(2 * MINUTE);
-    expect(world.told.slice(PER_MINUTE)).to.deep.equal(['-late']);
+    for (const thing of things(PER_MINUTE)) relay.forwarder.add('announced', thing, host);
+    relay.forwarder.add('announced', encodedOf('late'), host);
+    relay.forwarder.add('withdrawn', encodedOf('late'), host);
+    await relay.runtime.advance(2 * MINUTE);
+    expect(relay.told.slice(PER_MINUTE)).to.deep.equal(['-late']);
   });
 
   it('limits its queue, and drops the oldest entry of the host with the most', () => {
-    const world = new World();
-    world.tellMs = 1_000;
+    const relay = new StubbedRelay();
+    relay.tellMs = 1_000;
     const [greedy, modest] = [session(), session()];
-    for (const thing of things(limits.onwardAtOnce + 1)) world.forwarder.add('announced', thing, modest);
+    for (const thing of things(limits.onwardAtOnce + 1)) relay.forwarder.add('announced', thing, modest);
     for (const thing of things(2 * limits.onwardWaiting, 'greedy'))
-      world.forwarder.add('announced', thing, greedy);
-    expect(world.forwarder.size).to.equal(limits.onwardWaiting);
-    world.forwarder.forget(greedy);
-    expect(world.forwarder.size).to.equal(1);
+      relay.forwarder.add('announced', thing, greedy);
+    expect(relay.forwarder.size).to.equal(limits.onwardWaiting);
+    relay.forwarder.forget(greedy);
+    expect(relay.forwarder.size).to.equal(1);
   });
 
   it('drops the announces of a host that has left, and still forwards its withdrawals', async () => {
-    const world = new World();
+    const relay = new StubbedRelay();
     const host = session();
-    for (const thing of things(PER_MINUTE + 5)) world.forwarder.add('announced', thing, host);
-    world.forwarder.add('withdrawn', encodedOf('withdrawn'), host);
-    await world.runtime.advance(100);
-    end(world.forwarder, host);
-    await world.runtime.advance(2 * MINUTE);
-    expect(world.told.slice(PER_MINUTE)).to.deep.equal(['-withdrawn']);
-    expect([world.forwarder.size, world.runtime.pendingTimers]).to.deep.equal([0, 0]);
+    for (const thing of things(PER_MINUTE + 5)) relay.forwarder.add('announced', thing, host);
+    relay.forwarder.add('withdrawn', encodedOf('withdrawn'), host);
+    await relay.runtime.advance(100);
+    end(relay.forwarder, host);
+    await relay.runtime.advance(2 * MINUTE);
+    expect(relay.told.slice(PER_MINUTE)).to.deep.equal(['-withdrawn']);
+    expect([relay.forwarder.size, relay.runtime.pendingTimers]).to.deep.equal([0, 0]);
   });
 
   it('keeps the rate limit of a host that reconnects', async () => {
-    const { forwarder, runtime, told } = new World();
+    const { forwarder, runtime, told } = new StubbedRelay();
     const peer = encodedOf('host');
     for (let i = 0; i < 5; i++) {
       const host = session(peer);
@@ -169,7 +169,7 @@ describe('Forwarder', () => {
   });
 
   it('remembers the rate limits of a bounded number of hosts', async () => {
-    const { forwarder, runtime } = new World();
+    const { forwarder, runtime } = new StubbedRelay();
     for (let i = 0; i < 2 * limits.onwardShares; i++) {
       forwarder.add('announced', encodedOf('thing'), session());
       if (i % 100 === 0) await runtime.advance(1);
@@ -178,31 +178,31 @@ describe('Forwarder', () => {
   });
 
   it('forgets a host that has nothing waiting', async () => {
-    const world = new World();
+    const relay = new StubbedRelay();
     const ended = 2 * limits.onwardWaiting;
-    world.tellMs = MINUTE;
-    for (const thing of things(limits.onwardAtOnce)) world.forwarder.add('announced', thing, session());
-    expect([world.forwarder.hostCount, world.forwarder.size]).to.deep.equal([0, 0]);
+    relay.tellMs = MINUTE;
+    for (const thing of things(limits.onwardAtOnce)) relay.forwarder.add('announced', thing, session());
+    expect([relay.forwarder.hostCount, relay.forwarder.size]).to.deep.equal([0, 0]);
     for (let i = 0; i < ended; i++) {
       const host = session();
-      world.forwarder.add('withdrawn', encodedOf('thing'), host);
-      end(world.forwarder, host);
+      relay.forwarder.add('withdrawn', encodedOf('thing'), host);
+      end(relay.forwarder, host);
     }
-    expect([world.forwarder.hostCount, world.forwarder.size]).to.deep.equal([
+    expect([relay.forwarder.hostCount, relay.forwarder.size]).to.deep.equal([
       limits.onwardWaiting,
       limits.onwardWaiting,
     ]);
   });
 
   it('forwards nothing once it is closed', async () => {
-    const world = new World();
+    const relay = new StubbedRelay();
     const host = session();
-    for (const thing of things(PER_MINUTE + 5)) world.forwarder.add('announced', thing, host);
-    await world.runtime.advance(100);
-    world.forwarder.close();
-    world.forwarder.add('announced', encodedOf('late'), host);
-    expect([world.forwarder.size, world.runtime.pendingTimers]).to.deep.equal([0, 0]);
-    await world.runtime.advance(2 * MINUTE);
-    expect(world.told).to.have.length(PER_MINUTE);
+    for (const thing of things(PER_MINUTE + 5)) relay.forwarder.add('announced', thing, host);
+    await relay.runtime.advance(100);
+    relay.forwarder.close();
+    relay.forwarder.add('announced', encodedOf('late'), host);
+    expect([relay.forwarder.size, relay.runtime.pendingTimers]).to.deep.equal([0, 0]);
+    await relay.runtime.advance(2 * MINUTE);
+    expect(relay.told).to.have.length(PER_MINUTE);
   });
 });

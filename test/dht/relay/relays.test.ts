@@ -16,7 +16,7 @@ interface FakeSession {
 }
 
 /** A node that nobody can dial, and `names`, which are there unless a test says otherwise. */
-class World {
+class ClientOnlyNode {
   readonly runtime = new VirtualRuntime();
   readonly nodes = new Map(names.map((name) => [encodedNodeOf(name).id as string, encodedNodeOf(name)]));
   readonly sessions = new Map<string, FakeSession>();
@@ -71,37 +71,37 @@ const nameOf = ({ contact }: EncodedContact): string => (contact.transport as { 
 const refused = new DisgoverError('DIAL_FAILED', 'nobody there');
 
 /** Has its relays, and something registered that says so. */
-async function ready(world = new World()): Promise<World> {
-  world.isNeeded = false;
-  await world.relays.ensureRelays();
-  world.isNeeded = true;
-  return world;
+async function ready(client = new ClientOnlyNode()): Promise<ClientOnlyNode> {
+  client.isNeeded = false;
+  await client.relays.ensureRelays();
+  client.isNeeded = true;
+  return client;
 }
 
 describe('Relays', () => {
   it('are the closest nodes that answer', async () => {
-    const world = new World();
-    world.faults.set('a', refused);
-    await ready(world);
-    expect([world.names, world.addresses]).to.deep.equal([
+    const client = new ClientOnlyNode();
+    client.faults.set('a', refused);
+    await ready(client);
+    expect([client.names, client.addresses]).to.deep.equal([
       ['b', 'c', 'd'],
       ['b', 'c', 'd'],
     ]);
   });
 
   it('are pinged once a keep-alive period, and cause no announce while they answer', async () => {
-    const world = await ready();
-    world.pings.length = 0;
-    await world.runtime.advance(3 * PERIOD + 100);
-    expect(world.pings.sort().join('')).to.equal('aaabbbccc');
-    expect([world.changes, world.told]).to.deep.equal([[], []]);
+    const client = await ready();
+    client.pings.length = 0;
+    await client.runtime.advance(3 * PERIOD + 100);
+    expect(client.pings.sort().join('')).to.equal('aaabbbccc');
+    expect([client.changes, client.told]).to.deep.equal([[], []]);
   });
 
   it('are given up when nothing is registered any more', async () => {
-    const world = await ready();
-    world.isNeeded = false;
-    await world.runtime.advance(PERIOD + 100);
-    expect([world.relays.size, world.relays.addresses, world.runtime.pendingTimers]).to.deep.equal([
+    const client = await ready();
+    client.isNeeded = false;
+    await client.runtime.advance(PERIOD + 100);
+    expect([client.relays.size, client.relays.addresses, client.runtime.pendingTimers]).to.deep.equal([
       0,
       [],
       0,
@@ -109,95 +109,99 @@ describe('Relays', () => {
   });
 
   it('leave no timer when the node closes, even during a search for relays', async () => {
-    const world = await ready();
-    await world.runtime.advance(PERIOD - 1);
-    const looking = world.relays.ensureRelays();
-    world.relays.close();
+    const client = await ready();
+    await client.runtime.advance(PERIOD - 1);
+    const looking = client.relays.ensureRelays();
+    client.relays.close();
     await looking;
-    const other = new World();
+    const other = new ClientOnlyNode();
     const first = other.relays.ensureRelays();
     other.relays.close();
     await first;
-    expect([world.runtime.pendingTimers, other.runtime.pendingTimers, other.names]).to.deep.equal([0, 0, []]);
+    expect([client.runtime.pendingTimers, other.runtime.pendingTimers, other.names]).to.deep.equal([
+      0,
+      0,
+      [],
+    ]);
   });
 
   context('when the session of one ends', () => {
     it('get the registrations again over a new session', async () => {
-      const world = await ready();
-      await world.runtime.advance(PERIOD + 100);
-      world.end('b');
-      await world.runtime.advance(1_100);
-      expect([world.told, world.names, world.changes]).to.deep.equal([['b'], ['a', 'b', 'c'], []]);
+      const client = await ready();
+      await client.runtime.advance(PERIOD + 100);
+      client.end('b');
+      await client.runtime.advance(1_100);
+      expect([client.told, client.names, client.changes]).to.deep.equal([['b'], ['a', 'b', 'c'], []]);
     });
 
     it('are replaced if no new session opens', async () => {
-      const world = await ready();
-      await world.runtime.advance(PERIOD + 100);
-      world.faults.set('b', refused);
-      world.end('b');
-      await world.runtime.advance(1_100);
-      expect([world.names, world.addresses]).to.deep.equal([
+      const client = await ready();
+      await client.runtime.advance(PERIOD + 100);
+      client.faults.set('b', refused);
+      client.end('b');
+      await client.runtime.advance(1_100);
+      expect([client.names, client.addresses]).to.deep.equal([
         ['a', 'c', 'd'],
         ['a', 'c', 'd'],
       ]);
-      expect(world.changes).to.have.length(1);
+      expect(client.changes).to.have.length(1);
     });
 
     it('are replaced if their sessions keep ending, with few dials', async () => {
-      const world = await ready();
-      await world.runtime.advance(PERIOD + 100);
-      world.pings.length = 0;
+      const client = await ready();
+      await client.runtime.advance(PERIOD + 100);
+      client.pings.length = 0;
       for (let i = 0; i < 3 * PERIOD; i += 100) {
-        for (const name of ['a', 'b', 'c']) world.end(name);
-        await world.runtime.advance(100);
+        for (const name of ['a', 'b', 'c']) client.end(name);
+        await client.runtime.advance(100);
       }
-      const dialled = world.pings.filter((name) => name === 'a').length;
+      const dialled = client.pings.filter((name) => name === 'a').length;
       expect(dialled).to.be.within(2, 8);
-      expect(world.changes.length).to.be.at.most(6);
-      expect(world.names).to.include.members(['d', 'e']);
+      expect(client.changes.length).to.be.at.most(6);
+      expect(client.names).to.include.members(['d', 'e']);
     });
   });
 
   it('are replaced if they do not answer', async () => {
-    const world = await ready();
-    world.faults.set('a', new DisgoverError('TIMEOUT', 'no answer'));
-    await world.runtime.advance(PERIOD + 100);
-    expect(world.names).to.deep.equal(['b', 'c', 'd']);
+    const client = await ready();
+    client.faults.set('a', new DisgoverError('TIMEOUT', 'no answer'));
+    await client.runtime.advance(PERIOD + 100);
+    expect(client.names).to.deep.equal(['b', 'c', 'd']);
   });
 
   it('may be nodes that had failed, after a keep-alive period', async () => {
-    const world = new World();
-    for (const name of ['a', 'b']) world.faults.set(name, refused);
-    await ready(world);
-    expect(world.names).to.deep.equal(['c', 'd', 'e']);
-    world.faults.clear();
-    for (const name of ['c', 'd', 'e']) world.faults.set(name, refused);
-    await world.runtime.advance(2 * PERIOD);
-    expect(world.names).to.deep.equal(['a', 'b']);
+    const client = new ClientOnlyNode();
+    for (const name of ['a', 'b']) client.faults.set(name, refused);
+    await ready(client);
+    expect(client.names).to.deep.equal(['c', 'd', 'e']);
+    client.faults.clear();
+    for (const name of ['c', 'd', 'e']) client.faults.set(name, refused);
+    await client.runtime.advance(2 * PERIOD);
+    expect(client.names).to.deep.equal(['a', 'b']);
   });
 
   it('keep their addresses while all are down, and get the registrations when they return', async () => {
-    const world = await ready();
-    for (const name of names) world.faults.set(name, refused);
-    await world.runtime.advance(PERIOD + 100);
-    expect([world.relays.size, world.addresses]).to.deep.equal([0, ['a', 'b', 'c']]);
-    world.faults.delete('b');
-    world.relays.onNode(encodedNodeOf('b'));
-    await world.runtime.advance(1_100);
-    expect([world.names, world.addresses, world.told]).to.deep.equal([['b'], ['b'], ['b']]);
+    const client = await ready();
+    for (const name of names) client.faults.set(name, refused);
+    await client.runtime.advance(PERIOD + 100);
+    expect([client.relays.size, client.addresses]).to.deep.equal([0, ['a', 'b', 'c']]);
+    client.faults.delete('b');
+    client.relays.onNode(encodedNodeOf('b'));
+    await client.runtime.advance(1_100);
+    expect([client.names, client.addresses, client.told]).to.deep.equal([['b'], ['b'], ['b']]);
   });
 
   it('are chosen as soon as a node is known', async () => {
-    const world = new World();
-    const nodes = [...world.nodes];
-    world.nodes.clear();
-    await ready(world);
-    expect(world.addresses).to.deep.equal([]);
+    const client = new ClientOnlyNode();
+    const nodes = [...client.nodes];
+    client.nodes.clear();
+    await ready(client);
+    expect(client.addresses).to.deep.equal([]);
     for (const [id, node] of nodes) {
-      world.nodes.set(id, node);
-      world.relays.onNode(node);
+      client.nodes.set(id, node);
+      client.relays.onNode(node);
     }
-    await world.runtime.advance(1_100);
-    expect([world.names, world.changes.length]).to.deep.equal([['a', 'b', 'c'], 1]);
+    await client.runtime.advance(1_100);
+    expect([client.names, client.changes.length]).to.deep.equal([['a', 'b', 'c'], 1]);
   });
 });

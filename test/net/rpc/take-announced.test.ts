@@ -14,7 +14,7 @@ import { type Answering, receiveDeps } from '../../support/receive-deps.js';
 const contacts = (name: string, count: number) =>
   Array.from({ length: count }, (_, i) => encodedOf(`${name}${i}`));
 
-class Scene {
+class AnnounceReceiver {
   readonly runtime = new VirtualRuntime();
   readonly tickBudget = new TickBudget(this.runtime, 1);
   readonly taken: string[] = [];
@@ -53,40 +53,40 @@ describe('takeAnnounced', () => {
   const part = limits.contactsInPart;
 
   it('stores a few contacts at once', () => {
-    const scene = new Scene();
-    expect(scene.take(contacts('a', part))).to.deep.equal([]);
-    expect(scene.taken).to.have.length(part);
-    expect(scene.pauses).to.equal(0);
+    const receiver = new AnnounceReceiver();
+    expect(receiver.take(contacts('a', part))).to.deep.equal([]);
+    expect(receiver.taken).to.have.length(part);
+    expect(receiver.pauses).to.equal(0);
   });
 
   it('stores many contacts in batches, withdrawals first, and pauses the session meanwhile', async () => {
-    const scene = new Scene();
+    const receiver = new AnnounceReceiver();
     const [announced, withdrawn] = [contacts('a', 2 * part), contacts('w', part + 1)];
-    const taken = scene.take(announced, withdrawn) as Promise<Taken>;
-    expect(scene.taken).to.have.length(part);
-    expect(scene.pauses).to.equal(1);
-    expect(await scene.runtime.run(taken)).to.deep.equal([]);
-    expect(scene.taken).to.deep.equal([...withdrawn, ...announced].map(({ id }) => id));
-    expect(scene.pauses).to.equal(0);
+    const taken = receiver.take(announced, withdrawn) as Promise<Taken>;
+    expect(receiver.taken).to.have.length(part);
+    expect(receiver.pauses).to.equal(1);
+    expect(await receiver.runtime.run(taken)).to.deep.equal([]);
+    expect(receiver.taken).to.deep.equal([...withdrawn, ...announced].map(({ id }) => id));
+    expect(receiver.pauses).to.equal(0);
   });
 
   it('serves a small announce between the batches of large ones', async () => {
-    const scene = new Scene();
-    const many = scene.take(contacts('a', 20 * part)) as Promise<Taken>;
-    await scene.runtime.run(scene.take(contacts('b', 1)) as Promise<Taken>);
-    expect(scene.taken.length).to.be.at.most(3 * part);
-    await scene.runtime.run(many);
+    const receiver = new AnnounceReceiver();
+    const many = receiver.take(contacts('a', 20 * part)) as Promise<Taken>;
+    await receiver.runtime.run(receiver.take(contacts('b', 1)) as Promise<Taken>);
+    expect(receiver.taken.length).to.be.at.most(3 * part);
+    await receiver.runtime.run(many);
   });
 
   it('stops at a refused contact and names it', async () => {
-    const scene = new Scene();
+    const receiver = new AnnounceReceiver();
     const announced = contacts('a', 3 * part);
     const isLast = ({ id }: EncodedContact) => id === announced[part]?.id;
-    const taken = scene.take(announced, [], {
+    const taken = receiver.take(announced, [], {
       handleAnnounce: (contact) => (isLast(contact) ? new Refusal('BAD_SIGNATURE', 'x') : []),
     });
-    const refusal = await scene.runtime.run(taken as Promise<Taken>);
+    const refusal = await receiver.runtime.run(taken as Promise<Taken>);
     expect(refusal).to.be.instanceOf(Refusal).with.property('detail', `announced[${part}]: x`);
-    expect(scene.pauses).to.equal(0);
+    expect(receiver.pauses).to.equal(0);
   });
 });

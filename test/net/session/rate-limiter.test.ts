@@ -22,7 +22,7 @@ const announce = (count: number): Request => ({
   announced: Array.from({ length: count }, () => encodedOf('x')),
 });
 
-class Scene {
+class LimitedPeers {
   readonly runtime = new VirtualRuntime();
   readonly rateLimiter = new RateLimiter({
     options: { runtime: this.runtime },
@@ -49,70 +49,70 @@ describe('RateLimiter', () => {
   const { requests, contacts, links, claims } = limits.strangerShare;
 
   it('shares one budget among strangers at an address, and gives other peers one each', () => {
-    const scene = new Scene();
+    const peers = new LimitedPeers();
     const most = requests.atOnce;
-    expect(scene.within(scene.session('stranger', 'a'), find, most)).to.equal(most);
-    expect(scene.within(scene.session('stranger', 'b'), find, 10)).to.equal(0);
-    expect(scene.within(scene.session('stranger-2', 'a'), find, 10)).to.equal(10);
+    expect(peers.within(peers.session('stranger', 'a'), find, most)).to.equal(most);
+    expect(peers.within(peers.session('stranger', 'b'), find, 10)).to.equal(0);
+    expect(peers.within(peers.session('stranger-2', 'a'), find, 10)).to.equal(10);
     for (const name of ['c', 'd'])
-      expect(scene.within(scene.session('10.0.0.1', name), find, 2 * most)).to.equal(2 * most);
+      expect(peers.within(peers.session('10.0.0.1', name), find, 2 * most)).to.equal(2 * most);
   });
 
   it('refills a budget over time', async () => {
-    const scene = new Scene();
-    const session = scene.session('stranger', 'a');
-    scene.within(session, find, requests.atOnce);
-    await scene.runtime.advance(1_000);
-    expect(scene.within(session, find, 2 * requests.perSecond)).to.equal(requests.perSecond);
+    const peers = new LimitedPeers();
+    const session = peers.session('stranger', 'a');
+    peers.within(session, find, requests.atOnce);
+    await peers.runtime.advance(1_000);
+    expect(peers.within(session, find, 2 * requests.perSecond)).to.equal(requests.perSecond);
   });
 
   it('charges less for a PING than for a FIND-NODE, and more for a find on behalf', () => {
     const count = (request: Request) => {
-      const scene = new Scene();
-      return scene.within(scene.session('stranger', 'a'), request, 52 * requests.atOnce);
+      const peers = new LimitedPeers();
+      return peers.within(peers.session('stranger', 'a'), request, 52 * requests.atOnce);
     };
     expect(count(ping)).to.be.closeTo(50 * requests.atOnce, requests.atOnce);
     expect(count({ ...find, onBehalf: true })).to.equal(requests.atOnce / 8);
   });
 
   it('charges for announced contacts', () => {
-    const scene = new Scene();
-    const session = scene.session('stranger', 'a');
-    expect(scene.within(session, announce(500), 400)).to.equal(contacts.atOnce / 500);
-    expect(scene.within(session, find, 10)).to.equal(10);
+    const peers = new LimitedPeers();
+    const session = peers.session('stranger', 'a');
+    expect(peers.within(session, announce(500), 400)).to.equal(contacts.atOnce / 500);
+    expect(peers.within(session, find, 10)).to.equal(10);
   });
 
   it('refuses a request over the limit after a delay, during which the session is paused', async () => {
-    const scene = new Scene();
-    const session = scene.session('stranger', 'a');
-    scene.within(session, find, requests.atOnce);
+    const peers = new LimitedPeers();
+    const session = peers.session('stranger', 'a');
+    peers.within(session, find, requests.atOnce);
     let refusal: unknown;
-    void scene.rateLimiter.throttle(find, session)?.then((outcome) => {
+    void peers.rateLimiter.throttle(find, session)?.then((outcome) => {
       refusal = outcome;
     });
-    expect(scene.paused).to.equal(1);
-    await scene.runtime.advance(200);
-    expect([scene.paused, refusal]).to.deep.equal([1, undefined]);
-    await scene.runtime.advance(100);
-    expect(scene.paused).to.equal(0);
+    expect(peers.paused).to.equal(1);
+    await peers.runtime.advance(200);
+    expect([peers.paused, refusal]).to.deep.equal([1, undefined]);
+    await peers.runtime.advance(100);
+    expect(peers.paused).to.equal(0);
     expect(refusal).to.be.instanceOf(Refusal).with.property('code', 'RATE_LIMITED');
   });
 
   it('limits the connections and claims of strangers only', () => {
-    const scene = new Scene();
-    const { rateLimiter } = scene;
+    const peers = new LimitedPeers();
+    const { rateLimiter } = peers;
     const count = (may: () => boolean) => Array.from({ length: 500 }, may).filter((is) => is).length;
     expect(count(() => rateLimiter.mayConnect('stranger:5'))).to.equal(links.atOnce);
     expect(count(() => rateLimiter.mayConnect('127.0.0.1:5'))).to.equal(500);
-    const session = scene.session('stranger', 'a');
+    const session = peers.session('stranger', 'a');
     expect(count(() => rateLimiter.mayDialBack(session))).to.equal(claims.atOnce);
   });
 
   it('allows enough for the busiest honest peer', () => {
-    const scene = new Scene();
+    const peers = new LimitedPeers();
     // 100,000 registrations at each of the few nodes of a small network, twice within the hour, beside 100 finds a second.
-    const session = scene.session('stranger', 'a');
-    expect(scene.within(session, announce(500), 200)).to.equal(200);
-    expect(scene.within(session, find, 100)).to.equal(100);
+    const session = peers.session('stranger', 'a');
+    expect(peers.within(session, announce(500), 200)).to.equal(200);
+    expect(peers.within(session, find, 100)).to.equal(100);
   });
 });

@@ -56,7 +56,7 @@ const withSignal: Readonly<
   },
 };
 
-/** Each prepares the node `asker`, and returns the entity. Then its host is frozen. */
+/** Each prepares the node `asker`, and returns the entity. Then its host is paused. */
 const situations: Readonly<Record<string, (nodes: SimulatedGroup) => Promise<Contact>>> = {
   'all other nodes hang': async (nodes) => {
     const entity = await hostEntity(nodes);

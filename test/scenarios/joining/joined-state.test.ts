@@ -4,13 +4,13 @@
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { idOf } from '../../support/ids.js';
-import { world } from '../../support/settled-group.js';
+import { inSettledGroup } from '../../support/settled-group.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { hostAttested } from '../../support/unattested.js';
 
 describe('a node that has started far from its seed', () => {
   it('is found as soon as it says that it has joined', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       for (const ms of [140, 600]) {
         nodes.network.latencyMs = (_, from, to) => (`${from}${to}`.includes('far') ? ms / 2 : 1);
         for (let i = 1; i <= 4; i++) {
@@ -45,7 +45,7 @@ describe('a node that has started near its seed and far from all others', () => 
 
 describe('a node with a seed that knows no other node', () => {
   it('joins through its other seed too, before its start resolves', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       const { id } = await nodes.get('node-9').register({});
       for (let i = 0; i < 8; i++) {
         await nodes.start(`lone-${i}`);
@@ -60,7 +60,7 @@ describe('a node whose group is far away', () => {
     from.startsWith('node') === to.startsWith('node') ? 1 : 200;
 
   it('waits for its far seed if its near seed knows no other node', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       const { id } = await nodes.get('node-9').register({});
       nodes.network.latencyMs = toFar;
       for (let i = 0; i < 4; i++) {
@@ -72,7 +72,7 @@ describe('a node whose group is far away', () => {
 
   for (const listen of [true, false])
     it(`finds entities through a starting seed that leaves at once${listen ? '' : ', if it only dials'}`, () =>
-      world(async (nodes) => {
+      inSettledGroup(async (nodes) => {
         const { id } = await nodes.get('node-9').register({});
         nodes.network.latencyMs = toFar;
         const seed = nodes.start('seed', ['node-0']);
@@ -87,7 +87,7 @@ describe('a node whose group is far away', () => {
 
 describe('a node whose seed is silent while a peer dials it', () => {
   it('knows its neighbours when its start resolves', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       await nodes.start('silent');
       const resume = nodes.pause('silent');
       const starting = nodes.start('newcomer', ['silent']);
@@ -102,7 +102,7 @@ describe('a node whose seed is silent while a peer dials it', () => {
 
 describe('a seed that is itself starting', () => {
   it('joins first, so that a newcomer finds entities at once', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       nodes.network.latencyMs = 2;
       const { id } = await nodes.get('node-9').register({});
       for (let i = 0; i < 4; i++) {
@@ -114,7 +114,7 @@ describe('a seed that is itself starting', () => {
     }));
 
   it('is asked again, so that its newcomers leave their island soon after it has joined', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       const heal = nodes.cutOff('seed', { from: ['node-0'] });
       await nodes.start('seed', ['node-0']);
       const newcomers = [];

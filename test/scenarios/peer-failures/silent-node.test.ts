@@ -28,9 +28,9 @@ describe('a node that could send nothing for half a minute', () => {
   });
 });
 
-describe('a frozen holder', () => {
-  /** Runs with a function that times a find, after one of the three holders of the name was frozen. */
-  function withFrozenHolder(scenario: (msOf: () => Promise<number>, nodes: SimulatedGroup) => Promise<void>) {
+describe('a paused holder', () => {
+  /** Runs with a function that times a find, after one of the three holders of the name was paused. */
+  function withPausedHolder(scenario: (msOf: () => Promise<number>, nodes: SimulatedGroup) => Promise<void>) {
     const nodes = new SimulatedGroup(1, { replicas: 3 }, { latencyMs: 5 });
     const name = 'cart-42';
     return nodes.run(async () => {
@@ -51,7 +51,7 @@ describe('a frozen holder', () => {
   }
 
   it('delays a find that needs its answer by less than two seconds, and the next find not at all', () =>
-    withFrozenHolder(async (msOf, nodes) => {
+    withPausedHolder(async (msOf, nodes) => {
       expect(await msOf()).to.be.within(1_000, 2_000);
       await nodes.runtime.sleep(1_000);
       expect(await msOf()).to.be.below(200);

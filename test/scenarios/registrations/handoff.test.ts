@@ -180,7 +180,7 @@ describe('a contact whose holders change', () => {
       );
   });
 
-  it('is found after all other nodes were replaced within a minute while its host was frozen', () =>
+  it('is found after all other nodes were replaced within a minute while its host was paused', () =>
     world(async (nodes) => {
       const resume = nodes.pause('host');
       for (let i = 0; i < NODES; i++) {

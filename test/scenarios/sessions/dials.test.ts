@@ -5,14 +5,14 @@ import { promiseHooks } from 'node:v8';
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { renamed } from '../../support/renamed.js';
-import { ROUND_TRIP_MS, SILENCE_MS, world } from '../../support/settled-group.js';
+import { inSettledGroup, ROUND_TRIP_MS, SILENCE_MS } from '../../support/settled-group.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('a find without open sessions', () => {
   const groups = { 'without a secret': {}, 'with a secret': { secret: new Uint8Array(32).fill(7) } };
   for (const [group, options] of Object.entries(groups))
     it(`does not ask a second node while it dials the first, ${group}`, () =>
-      world(
+      inSettledGroup(
         async (nodes) => {
           const { id } = await nodes.get('node-0').register({});
           await nodes.runtime.sleep(SILENCE_MS);
@@ -36,7 +36,7 @@ describe('a node that only dials', () => {
   const dialsOf = (nodes: SimulatedGroup) => nodes.network.trafficOf('client').dials;
 
   it('starts and finds an entity with a few dials, and does not wait for one of several seeds', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       const { id } = await nodes.get('node-9').register({});
       const began = nodes.runtime.now();
       const node = await client(nodes, ['node-0', 'node-1', 'node-2']);
@@ -48,7 +48,7 @@ describe('a node that only dials', () => {
     }));
 
   it('finds an entity although its seed has crashed right after the start', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       const { id } = await nodes.get('node-9').register({});
       const node = await client(nodes);
       nodes.kill('node-0');
@@ -56,7 +56,7 @@ describe('a node that only dials', () => {
     }));
 
   it('meets its neighbours if it stays, even without its seed, and dials none of them to say goodbye', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       const node = await client(nodes);
       expect(node.routing.size).to.equal(1);
       nodes.kill('node-0');
@@ -69,7 +69,7 @@ describe('a node that only dials', () => {
     }));
 
   it('has three relays for an entity that it registers right after the start', () =>
-    world(async (nodes) => {
+    inSettledGroup(async (nodes) => {
       const contact = await (await client(nodes)).register({});
       expect(contact.transport).to.have.length(3);
       expect(await nodes.get('node-9').ping(contact)).to.deep.equal(contact);

@@ -6,7 +6,7 @@ import { type SimulatedNetworkOptions, VirtualRuntime } from '../../../src/testi
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { amongOwners } from '../../support/owners.js';
+import { amongOwners, namesOf } from '../../support/owners.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 import { hostAttested } from '../../support/unattested.js';
@@ -223,7 +223,7 @@ describe('an unused session', () => {
     it(`is ${isOpen ? 'open' : 'closed'} after two minutes, with a sessionIdleMs of ${sessionIdleMs}`, () =>
       amongOwners(
         async (nodes) => {
-          await registerEach(nodes);
+          for (const name of namesOf(40)) await nodes.get('node-1').register({ name });
           const sessions = sizeOf(nodes.get('node-1'), 'sessions');
           await nodes.runtime.sleep(120_000);
           expect(sizeOf(nodes.get('node-1'), 'sessions') >= sessions).to.equal(isOpen);

@@ -25,7 +25,7 @@ interface Session {
 }
 
 /** What a member needs of the simulation. */
-interface World {
+interface Simulation {
   readonly parts: MembersParts;
   doubts: number;
   onChange(seenBy: SimulatedMember, member: Member): void;
@@ -43,7 +43,7 @@ export class SimulatedMember implements MemberNetwork {
   readonly id: ContactId;
   readonly contact: EncodedContact;
   readonly members: Members;
-  readonly #world: World;
+  readonly #simulation: Simulation;
   readonly #gossipTimer: GossipTimer;
   readonly #sessions = new Map<SimulatedMember, Session>();
   /** With members that do not run: when the last frame was sent. */
@@ -55,16 +55,16 @@ export class SimulatedMember implements MemberNetwork {
   bytes = 0;
   dials = 0;
 
-  constructor(world: World, contact: EncodedContact) {
+  constructor(simulation: Simulation, contact: EncodedContact) {
     this.id = contact.id;
     this.contact = contact;
-    this.#world = world;
+    this.#simulation = simulation;
     const runtime = {
-      now: () => world.now(),
-      randomBytes: (count: number) => world.randomBytes(count),
-      setTimer: (ms: number, run: () => void): Timer => world.after(ms, () => this.#do(run)),
+      now: () => simulation.now(),
+      randomBytes: (count: number) => simulation.randomBytes(count),
+      setTimer: (ms: number, run: () => void): Timer => simulation.after(ms, () => this.#do(run)),
     };
-    const { Members, GossipTimer, Alarms } = world.parts;
+    const { Members, GossipTimer, Alarms } = simulation.parts;
     const alarms = new Alarms(runtime);
     this.members = new Members({
       contact,
@@ -73,8 +73,9 @@ export class SimulatedMember implements MemberNetwork {
       probeMs: 1_000,
       onChange: (member, before) => {
         if (member === undefined) return;
-        world.doubts += Number(member.state !== 'alive') - Number((before?.state ?? 'alive') !== 'alive');
-        world.onChange(this, member);
+        simulation.doubts +=
+          Number(member.state !== 'alive') - Number((before?.state ?? 'alive') !== 'alive');
+        simulation.onChange(this, member);
       },
     });
     this.#gossipTimer = new GossipTimer({
@@ -83,16 +84,16 @@ export class SimulatedMember implements MemberNetwork {
       hasNews: () => this.members.hasNews,
       members: () => this.members.list.living,
       peers: () => this.peers(),
-      send: (peer) => this.#tell(world.get(peer) as SimulatedMember),
+      send: (peer) => this.#tell(simulation.get(peer) as SimulatedMember),
     });
     this.#compareInTurn = () => {
       alarms.after(COMPARE_MS, this.#compareInTurn);
       const peers = [...this.#sessions.keys(), ...this.#others.keys()];
-      const peer = peers[Math.floor(world.fraction() * peers.length)];
+      const peer = peers[Math.floor(simulation.fraction() * peers.length)];
       if (typeof peer === 'string') this.#askOther(peer, () => {});
       else if (peer !== undefined) this.compareWith(peer.contact);
     };
-    alarms.after(COMPARE_MS * world.fraction(), this.#compareInTurn);
+    alarms.after(COMPARE_MS * simulation.fraction(), this.#compareInTurn);
   }
 
   wake(): void {
@@ -101,7 +102,7 @@ export class SimulatedMember implements MemberNetwork {
   }
 
   peers(): ContactId[] {
-    const now = this.#world.now();
+    const now = this.#simulation.now();
     const ids: ContactId[] = [];
     for (const [peer, { usedAt }] of this.#sessions) {
       if (now - usedAt < IDLE_MS) ids.push(peer.id);
@@ -111,8 +112,8 @@ export class SimulatedMember implements MemberNetwork {
   }
 
   ping(...[contact, { timeoutMs, isAnew }, onEnd]: Parameters<MemberNetwork['ping']>): void {
-    const world = this.#world;
-    const peer = world.get(contact.id);
+    const simulation = this.#simulation;
+    const peer = simulation.get(contact.id);
     let hasEnded = false;
     const end = (how: 'answered' | 'silent' | 'refused') => {
       if (hasEnded) return;
@@ -128,8 +129,8 @@ export class SimulatedMember implements MemberNetwork {
   }
 
   pingThrough(...[helper, id, timeoutMs, onEnd]: Parameters<MemberNetwork['pingThrough']>): void {
-    const world = this.#world;
-    const peer = world.get(helper.id) as SimulatedMember;
+    const simulation = this.#simulation;
+    const peer = simulation.get(helper.id) as SimulatedMember;
     let hasEnded = false;
     const end = (how: 'answered' | 'silent' | 'not') => {
       if (hasEnded) return;
@@ -146,7 +147,7 @@ export class SimulatedMember implements MemberNetwork {
   }
 
   compareWith(contact: EncodedContact): void {
-    const peer = this.#world.get(contact.id) as SimulatedMember;
+    const peer = this.#simulation.get(contact.id) as SimulatedMember;
     const [own, others] = [this.members.list, peer.members.list];
     this.#carry(peer, FRAME_BYTES, () => {
       const isSame = own.hashes(1)[0] === others.hashes(1)[0];
@@ -168,7 +169,7 @@ export class SimulatedMember implements MemberNetwork {
     this.state = 'killed';
     for (const peer of this.#sessions.keys()) {
       peer.#sessions.delete(this);
-      this.#world.after(this.#world.latencyMs(), () => peer.#do(() => peer.members.lost(this.id)));
+      this.#simulation.after(this.#simulation.latencyMs(), () => peer.#do(() => peer.members.lost(this.id)));
     }
     this.#sessions.clear();
   }
@@ -219,29 +220,29 @@ export class SimulatedMember implements MemberNetwork {
   }
 
   #askOther(id: ContactId, onAnswer: () => void): void {
-    const now = this.#world.now();
+    const now = this.#simulation.now();
     const isOpen = now - (this.#others.get(id) ?? Number.NEGATIVE_INFINITY) < IDLE_MS;
     this.#others.set(id, now);
     this.bytes += 2 * FRAME_BYTES + (isOpen ? 0 : DIAL_BYTES);
-    this.#later(2 * this.#world.latencyMs(), onAnswer);
+    this.#later(2 * this.#simulation.latencyMs(), onAnswer);
   }
 
   #hasSession(peer: SimulatedMember): boolean {
     const session = this.#sessions.get(peer);
-    return session !== undefined && this.#world.now() - session.usedAt < IDLE_MS;
+    return session !== undefined && this.#simulation.now() - session.usedAt < IDLE_MS;
   }
 
   #dial(peer: SimulatedMember, onOpen: () => void, onRefused: () => void): void {
-    const world = this.#world;
+    const simulation = this.#simulation;
     this.dials++;
     this.bytes += DIAL_BYTES;
     peer.bytes += DIAL_BYTES;
-    if (world.areParted(this, peer)) return;
-    world.after(2 * world.latencyMs(), () => {
+    if (simulation.areParted(this, peer)) return;
+    simulation.after(2 * simulation.latencyMs(), () => {
       if (peer.state === 'killed') return this.#do(onRefused);
       // The system accepts for a stopped process, which says nothing.
       peer.#do(() => {
-        const session = { usedAt: world.now() };
+        const session = { usedAt: simulation.now() };
         this.#sessions.set(peer, session);
         peer.#sessions.set(this, session);
         for (const end of [this, peer]) end.wake();
@@ -252,20 +253,20 @@ export class SimulatedMember implements MemberNetwork {
 
   /** One frame. */
   #carry(peer: SimulatedMember, bytes: number, onArrival: () => void): void {
-    const world = this.#world;
+    const simulation = this.#simulation;
     this.bytes += bytes;
-    if (world.isLost() || world.areParted(this, peer)) return;
-    world.after(world.latencyMs(), () => {
+    if (simulation.isLost() || simulation.areParted(this, peer)) return;
+    simulation.after(simulation.latencyMs(), () => {
       if (peer.state === 'killed') return;
       peer.bytes += bytes;
       const session = this.#sessions.get(peer);
-      if (session !== undefined) session.usedAt = world.now();
+      if (session !== undefined) session.usedAt = simulation.now();
       peer.#do(onArrival);
     });
   }
 
   #later(ms: number, run: () => void): Timer {
-    return this.#world.after(ms, () => this.#do(run));
+    return this.#simulation.after(ms, () => this.#do(run));
   }
 
   #do(run: () => void): void {
@@ -275,7 +276,7 @@ export class SimulatedMember implements MemberNetwork {
 
   #bytesOf(updates: readonly MemberUpdate[]): number {
     let bytes = 0;
-    for (const update of updates) bytes += this.#world.parts.updateBytes(update);
+    for (const update of updates) bytes += this.#simulation.parts.updateBytes(update);
     return bytes;
   }
 }

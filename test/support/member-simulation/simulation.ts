@@ -8,7 +8,7 @@ import type { Member } from '../../../src/cluster/members/member-list.js';
 import type { MembersParts } from './parts.js';
 import { SimulatedMember } from './simulated-member.js';
 
-export interface WorldOptions {
+export interface SimulationOptions {
   readonly members: number;
   readonly seed: number;
   /** Share of frames that vanish; dials are not concerned. Default 0. */
@@ -21,7 +21,7 @@ const MINUTE_MS = 60_000;
 /** One way, in ms: from this to twice this. */
 const LATENCY_MS = 7;
 
-export class World {
+export class MemberSimulation {
   readonly parts: MembersParts;
   /** Those that run. */
   readonly members: SimulatedMember[];
@@ -36,7 +36,7 @@ export class World {
   #islandOf: (member: SimulatedMember) => number = () => 0;
 
   /** Members that know each other, and have no sessions yet. */
-  constructor({ members: count, seed, loss = 0, isSlice = false }: WorldOptions, parts: MembersParts) {
+  constructor({ members: count, seed, loss = 0, isSlice = false }: SimulationOptions, parts: MembersParts) {
     this.parts = parts;
     this.loss = loss;
     this.#heap = new parts.TimerHeap();

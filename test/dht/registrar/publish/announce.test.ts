@@ -10,7 +10,7 @@ import { encodedNodeOf } from '../../../support/contacts.js';
 import { expectCode } from '../../../support/expect-code.js';
 import { LookupNetwork, type LookupNetworkOptions } from '../../../support/lookup-network.js';
 import { addressOf } from '../../../support/sessions.js';
-import { partsOfHolder } from '../../../support/stub-deps.js';
+import { stubContactsDeps } from '../../../support/stub-deps.js';
 
 class Announced extends LookupNetwork {
   readonly refusals: Refusal[] = [];
@@ -27,7 +27,7 @@ class Announced extends LookupNetwork {
     const node = encodedNodeOf('here');
     const now = () => this.runtime.now();
     const arbitration = new Arbitration(vectorClock().arbiter, now, () => {});
-    this.contacts = new Contacts(partsOfHolder({ own: node, now, arbitration }));
+    this.contacts = new Contacts(stubContactsDeps({ own: node, now, arbitration }));
     this.contacts.register(this.own);
     this.deps = {
       lookupRunner: this.lookupRunner,
