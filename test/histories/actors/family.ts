@@ -84,7 +84,8 @@ const changes: Record<Change, (scene: ActorScene, choose: Choose) => Promise<unk
     leaveAll(scene, some(choose, scene.serving, Math.min(choose([1, 4, 20]), scene.serving.length - 3))),
   async kill(scene, choose) {
     scene.kill(victimOf(scene, choose));
-    await Promise.all([scene.start(), scene.runtime.sleep(6_000)]);
+    // The check follows 2 s later. The manual promises 13 s, but a refused connection makes it faster.
+    await Promise.all([scene.start(), scene.sleep(scene.network.closedPorts === 'silent' ? 11_000 : 6_000)]);
   },
   /** The next process has the same address, and the same id or a new one. */
   async restart(scene, choose) {

@@ -30,13 +30,15 @@ interface Activation extends Ownership {
   /** Whether `stillOwns` has returned false. */
   isDisowned: boolean;
   count: number;
-  calls: number;
+  readonly calls: Set<{ readonly beganAt: number }>;
   isStopping: boolean;
 }
 
 export const JOB = 'job';
 export const LEASE_MS = 5_000;
 const FAILED_START = new Error('the store is down');
+/** The default of `graceMs`: a stop waits no longer for a running call. */
+const GRACE_MS = 10_000;
 const MAX_HOPS = 8;
 
 export class ActorScene extends Scene<ActorHistory, Host> {
@@ -182,7 +184,7 @@ export class ActorScene extends Scene<ActorHistory, Host> {
       signal,
       stillOwns,
       count,
-      calls: 0,
+      calls: new Set<never>(),
       isStopping: false,
       isDisowned: false,
     };
@@ -241,18 +243,20 @@ export class ActorScene extends Scene<ActorHistory, Host> {
     );
     this.#trueCounts.set(name, (this.#trueCounts.get(name) ?? 0) + 1);
     this.check(++actor.count === this.#trueCounts.get(name), 'a count is lost', name);
-    actor.calls++;
+    const call = { beganAt: this.now };
+    actor.calls.add(call);
     if (this.runtime.integer(30) === 0) actor.host.counters.stop(name);
     await this.#work(actor.host);
     // Only some calls ask, because a false result just after a pause ends an actor that could have been kept.
     if (this.runtime.integer(2) === 0) this.#owns(actor);
     if (friend !== undefined) await this.add(actor.host, friend);
-    actor.calls--;
+    actor.calls.delete(call);
   }
 
   async #deactivate(name: string, actor: Activation): Promise<void> {
     this.check(!actor.isStopping, 'an actor stops twice', name);
-    this.check(actor.calls === 0 || actor.signal.aborted, 'an actor stops during a call', name);
+    const haveHadTheirTime = [...actor.calls].every(({ beganAt }) => this.now - beganAt >= GRACE_MS);
+    this.check(haveHadTheirTime || actor.signal.aborted, 'an actor stops during a call', name);
     actor.isStopping = true;
     await this.#work(actor.host);
     if (!this.#owns(actor)) return;
