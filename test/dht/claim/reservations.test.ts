@@ -164,6 +164,14 @@ describe('Reservations', () => {
       expect(voter.takeovers).to.deep.equal(reported);
     });
 
+  it('reports a takeover that has won without its vote, once', () => {
+    const voter = new Voter();
+    voter.vote(voter.first, 5);
+    expect(voter.vote(voter.second, 5)).to.equal('yield');
+    for (let i = 0; i < 2; i++) voter.reservations.onAnnounced(id, encodedNodeOf(SECOND));
+    expect(voter.takeovers).to.deep.equal([5]);
+  });
+
   it('passes a freed reservation to the waiting claimant with the smallest id', async () => {
     const voter = new Voter();
     voter.third.pong = answerAbout();
