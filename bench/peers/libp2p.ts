@@ -12,7 +12,7 @@ const RECORDS = '/bench/';
 const PLENTY = 10_000;
 /** A process full of nodes is slow to shake hands. */
 const PATIENCE_MS = 60_000;
-const QUERY_MS = 15_000;
+const QUERY_MS = 60_000;
 
 interface Tuning {
   readonly node?: object;

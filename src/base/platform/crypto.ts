@@ -35,7 +35,7 @@ function privateKeyOf(curve: Curve, seed: Uint8Array): PrivateKey {
   return { publicKey: new Uint8Array(Buffer.from(x, 'base64url')), handle };
 }
 
-/** The key as a JWK (RFC 8037 §2). For DER, OpenSSL would try all its decoders (bench: `join`). */
+/** The key as a JWK (RFC 8037 §2). For DER, OpenSSL would try all its decoders (bench: `costs`). */
 function jwkOf(crv: Curve, bytes: Uint8Array): JsonWebKeyInput {
   return { key: { kty: 'OKP', crv, x: Buffer.from(bytes).toString('base64url') }, format: 'jwk' };
 }

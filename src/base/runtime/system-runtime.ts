@@ -2,7 +2,7 @@
 
 import type { Runtime, Timer } from '../contracts/runtime.js';
 
-/** Random bytes are fetched in bulk: a system call per nonce costs more than a HELLO (bench: `join`). */
+/** Random bytes are fetched in bulk: a system call per nonce costs more than a HELLO (bench: `costs`). */
 const POOL_BYTES = 4_096;
 /** Shared by all runtimes of the process. */
 const pool = new Uint8Array(POOL_BYTES);

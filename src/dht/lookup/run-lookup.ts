@@ -1,7 +1,7 @@
 // Drives the state machine of a lookup: sends its requests, feeds it the replies and reports each step.
 //
 // A reply is handled synchronously and triggers the next request. A promise for each step would cost more
-// than the step itself (bench: `lookup`).
+// than the step itself (bench: `costs`).
 
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import { type Abortable, AbortScope, unwait, type Waiter, wait } from '../../base/runtime/abort.js';
