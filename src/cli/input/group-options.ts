@@ -18,7 +18,10 @@ export async function optionsOfFlags(
   const options = await groupOptions(valuesOfKeys(flags, names), process.env, findings);
   for (const note of findings.notes) output.notice(note);
   if (findings.problems[0] !== undefined) throw findings.problems[0].fault;
-  const { tls } = options;
+  const { tls, secret } = options;
+  // Otherwise a node in an agent's environment would be open to all without a word.
+  if (secret === undefined && process.env.DISGOVER_SECRET_FILE)
+    output.notice('this node has no secret: only an agent reads DISGOVER_SECRET_FILE, so pass --secret-file');
   if (tls === undefined || (tls.cert ?? tls.key ?? tls.ca) !== undefined) return options;
   throw new DisgoverError('BAD_OPTION', 'TLS needs --tls-ca, or --tls-cert and --tls-key');
 }
