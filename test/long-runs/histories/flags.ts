@@ -5,6 +5,8 @@ import { effects, faults } from '../../histories/faults.js';
 import type { History } from '../../histories/history.js';
 import { choices, file, flag, type Given, integer, integers, seed, text } from '../../support/runs/flags.js';
 
+const FIRST_ADDED_STEP = 990;
+
 export const flags = {
   seed: seed(1),
   from: integer(0, 2 ** 32 - 1, 'another name for --seed'),
@@ -32,12 +34,18 @@ export function familiesOf({ family, plain, control }: Parameters): readonly Fam
   return family ?? (plain ? ['finds', 'owners', 'actors'] : [control ? 'control' : 'agents']);
 }
 
-/** Applies `--only` and `--fault`. */
+/** Applies `--only` and `--fault`. A history without a step of that fault's effect gets one at its end. */
 export function adjusted<Whole extends History>(history: Whole, { only, fault = [] }: Parameters): Whole {
   const conditions = { ...history.conditions };
-  for (const effect of effects)
-    for (const name of fault) if (name in faults[effect]) conditions[effect] = name;
-  const steps = history.steps.filter(({ index }) => only.length === 0 || only.includes(index));
+  const all = [...history.steps];
+  for (const [i, effect] of effects.entries()) {
+    const name = fault.find((one) => one in faults[effect]);
+    if (name === undefined) continue;
+    conditions[effect] = name;
+    if (all.every(({ kind }) => kind !== effect))
+      all.push({ index: FIRST_ADDED_STEP + i, kind: effect, seed: history.seed, waitMs: 12_000 });
+  }
+  const steps = all.filter(({ index }) => only.length === 0 || only.includes(index));
   return { ...history, conditions, steps };
 }
 
