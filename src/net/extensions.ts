@@ -6,7 +6,6 @@ import { DisgoverError, quoteThrown, Refusal } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { microtask } from '../base/microtask.js';
-import { checkInteger } from '../base/option-checks.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import { extensionTags } from '../base/wire/layout.js';
@@ -37,7 +36,8 @@ export class Extensions {
   attach(extension: Extension): void {
     const { tag } = extension;
     const { first, last } = extensionTags;
-    checkInteger('the tag of an extension', tag, first, last);
+    if (!Number.isInteger(tag) || tag < first || tag > last)
+      throw new DisgoverError('BAD_OPTION', `the tag of an extension must be 64 to ${last}, got ${tag}`);
     if (this.has(tag))
       throw new DisgoverError('BAD_OPTION', `the node has an extension of tag ${tag} already`);
     this.#attached = [...this.#attached, extension];

@@ -102,7 +102,7 @@ export class Forwarding implements Errand<Accepted> {
     if (mayHaveBody && !hasFraming) response.useChunkedEncodingByDefault = false;
     writeHead(response, answer, responseHeaders(answer, mayHaveBody && request.httpVersionMinor > 0));
     answer.on('error', () => incoming.destroy());
-    // A short body is parsed just after its headers, and then needs no pipe (bench: `actors`).
+    // A short body is parsed just after its headers, and then needs no pipe (bench: `rooms`).
     microtask(() => {
       const bytes = answer.readableLength;
       if (bytes > 0 && bytes === Number(answer.headers['content-length'])) response.end(answer.read());
