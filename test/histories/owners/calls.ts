@@ -3,7 +3,7 @@
 import { type ClaimResult, type Contact, DisgoverError } from '../../../src/index.js';
 import type { Choose } from '../../support/choose.js';
 import { type Claim, isOwner, isRunning } from './facts.js';
-import { REJOIN_MS } from './model.js';
+import { REJOIN_MS, SETTLE_MS } from './model.js';
 import type { Actor, Machine, OwnerScene } from './scene.js';
 
 /** A claim that waits for no host takes a few round trips. One that does takes `deadAfterMs`. */
@@ -196,8 +196,15 @@ export async function passivate(
 
     const own = await claim(scene, next, name, terms);
     if (own === undefined || !mustBeFree(own) || model.mayBeOutdated(name)) return;
+    if (looksLikeMinority(scene, own.calledAt)) return;
     scene.count(true);
     if (own.wonAt - own.calledAt > AT_ONCE_MS)
       scene.fail('a released name is not won at once', next, `claim ${own.value} after ${text}`);
   });
+}
+
+/** Whether half of the nodes have just crashed without a proof. The others cannot tell that from a partition, and must wait. */
+function looksLikeMinority({ network, machines, running }: OwnerScene, at: number): boolean {
+  const crashed = machines.filter(({ hasCrashed, stoppedAt }) => hasCrashed && stoppedAt > at - SETTLE_MS);
+  return network.closedPorts !== 'refused' && crashed.length >= running.length;
 }
