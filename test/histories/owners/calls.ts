@@ -188,7 +188,7 @@ export async function passivate(
     scene.fail('a release does not end its claim', machine, text);
 
   if (next === undefined) return;
-  // These are calls of the next host, which never end if it is killed.
+  // These are calls of the next host, so the history does not wait for them if it is killed.
   scene.call(next, async () => {
     const found = await find(scene, next, name, true);
     if (found?.value !== undefined && mustBeFree())
