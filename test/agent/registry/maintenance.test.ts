@@ -1,5 +1,3 @@
-// @slow
-
 import { expect } from 'chai';
 import type { Machine } from '../../support/agent-machines.js';
 import { consul, handleOf, outcome, put, remove, restart, story } from '../../support/simulated-agents.js';
@@ -7,7 +5,44 @@ import { consul, handleOf, outcome, put, remove, restart, story } from '../../su
 const drain = (machine: Machine, name: string, method = 'PUT') =>
   machine.ask(method, `/v1/names/${name}/maintenance`);
 
-describe('a maintenance', () => {
+describe('maintenance', () => {
+  it(
+    'lasts when its agent is down for longer than the lease',
+    story(async ({ a, b, sleep, agreed }) => {
+      await put(a, 'db', { data: 1, ttl: 10 });
+      await a.ask('PUT', '/v1/names/db/maintenance');
+      await sleep(1_000);
+      await a.stop();
+      await sleep(60_000);
+      expect(outcome(await b.ask('DELETE', '/v1/names/db/maintenance'))).to.equal('409 ERR_HOSTED_ELSEWHERE');
+      await a.start();
+      expect(outcome(await a.ask('POST', '/v1/names/db/renew'))).to.equal(200);
+      await sleep(5_000);
+      expect([await agreed('db'), b.cluster.unhealthy().length]).to.deep.equal([undefined, 1]);
+    }),
+  );
+
+  it(
+    'lasts through puts and restarts until it is ended at the hosting agent',
+    story(async ({ a, b, sleep, agreed }) => {
+      await put(a, 'db', { data: 1 });
+      await sleep(1_000);
+      expect(outcome(await b.ask('PUT', '/v1/names/db/maintenance'))).to.equal('409 ERR_HOSTED_ELSEWHERE');
+      expect(outcome(await b.ask('PUT', '/v1/names/no/maintenance'))).to.equal('404 ERR_CONTACT_NOT_FOUND');
+      expect(outcome(await a.ask('PUT', '/v1/names/db/maintenance?reason=backup'))).to.equal(204);
+      await put(a, 'db', { data: 2 });
+      await restart(a, 'power cut');
+      await sleep(5_000);
+      expect(await agreed('db')).to.equal(undefined);
+      expect(b.cluster.unhealthy()[0]?.health).to.deep.equal({ status: 'maintenance', reason: 'backup' });
+      await a.ask('DELETE', '/v1/names/db/maintenance');
+      await sleep(1_000);
+      expect(await agreed('db')).to.equal(2);
+    }),
+  );
+});
+
+describe('a maintenance @slow', () => {
   const body = { service: 'pay', data: 1, ttl: 5 };
 
   it(
