@@ -1,6 +1,6 @@
 // Opens the database of an agent, for one process at a time. Damaged rows are dropped, and a damaged file is replaced.
 
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type Driver from 'libsql';
@@ -30,13 +30,20 @@ export async function openDatabase(folder: string, runtime: Runtime, log: Logger
   await mkdir(folder, { recursive: true, mode: 0o700 }).catch((cause) => {
     throw new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(folder)}: ${reasonOf(cause)}`, { cause });
   });
+  // SQLite takes a file without bytes for a new database.
+  const wasEmpty = existsSync(path) && statSync(path).size === 0;
   const database = open(Sqlite, path, folder);
+  if (wasEmpty) warnOfLoss(log, `${quote(path)} was empty, so the agent starts without registrations`);
   const aside = `${path}.damaged-${Math.floor(wallClock(runtime))}`;
   if (database !== undefined) return withoutDamagedRows(database, folder, aside, runtime, log);
   for (const end of ['', '-wal']) if (existsSync(path + end)) await rename(path + end, aside + end);
   const message = `${quote(path)} was damaged: moved aside to ${quote(aside)}, and replaced by an empty file`;
-  log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);
+  warnOfLoss(log, message);
   return open(Sqlite, path, folder) as Database;
+}
+
+function warnOfLoss(log: Logger, message: string): void {
+  log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);
 }
 
 /** Keeps a copy of the file as it was. */
@@ -55,7 +62,7 @@ async function withoutDamagedRows(
     transact(database, () => database.exec(rows.map(({ repair }) => repair).join(';')));
     const tables = [...new Set(rows.map(({ table }) => table))].join(', ');
     const message = `${rows.length} damaged rows were dropped from ${tables}: ${quote(aside)} has them`;
-    log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);
+    warnOfLoss(log, message);
     return database;
   } catch (cause) {
     closeDatabase(database);

@@ -79,6 +79,14 @@ describe('Guard', () => {
     });
   }
 
+  it('ignores the port of an allowed host', () => {
+    const named = guard({ allowedHosts: ['agent.example.net:8642', '*.ops.example.net:8642', ':8642'] });
+    const codeAt = (host: string) => named.refusalOf(incoming('GET /v1/members', { host }))?.code;
+    for (const host of ['agent.example.net:8642', 'a.ops.example.net'])
+      expect(codeAt(host)).to.equal(undefined);
+    for (const host of ['evil.example:8642', '']) expect(codeAt(host)).to.equal('HOST_NOT_ALLOWED');
+  });
+
   const origins: [origin: string, isAllowed: boolean][] = [
     ['http://localhost', true],
     // A proxy in front ends TLS.

@@ -232,4 +232,13 @@ describe('FileStore', () => {
         await after.close();
       }));
   }
+
+  it('logs that its file has lost all bytes, but not that it is new', () =>
+    withDataFolder(async (folder) => {
+      await (await openStore(folder)).close();
+      expect(warnings).to.deep.equal([]);
+      writeFileSync(join(folder, FILE), '');
+      await (await openStore(folder)).close();
+      expect(warnings.join()).to.match(/^STORAGE_RECOVERED: .* was empty/);
+    }));
 });

@@ -14,7 +14,9 @@ export class Hosts {
   #last: string | undefined;
 
   constructor({ host, allowedHosts = [], allowedOrigins = [] }: Omit<HttpOptions, 'port'>) {
-    const names = [host, 'localhost', ...allowedHosts].map((name) => name.toLowerCase());
+    // The port does not matter, but an entry that was copied from a refusal has one.
+    const withoutPorts = allowedHosts.map((name) => name.replace(/(?<=.):\d+$/, ''));
+    const names = [host, 'localhost', ...withoutPorts].map((name) => name.toLowerCase());
     this.#names = new Set(names);
     this.#ends = [
       '.localhost',
