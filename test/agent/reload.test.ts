@@ -6,6 +6,7 @@ import type { Flags } from '../../src/agent/config/settings.js';
 import { type Agent, startAgent } from '../../src/agent/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { serverTls } from '../support/certificates.js';
+import { expectThrowsCode } from '../support/expect-code.js';
 
 const http = { host: '127.0.0.1', port: 0 };
 
@@ -28,6 +29,14 @@ describe('an agent that reloads', () => {
     });
     second.reload({ node: { transport: [], seeds: [first.node.contact], secret: next }, http });
     expect(await joined).to.equal('joined');
+  });
+
+  it('keeps its secret if another of the new options is invalid', async () => {
+    const secret = randomBytes(32);
+    const [first, second] = [await start(secret), await start(secret)];
+    const options = { node: { transport: [], secret: randomBytes(32) }, http, services: [{ name: '' }] };
+    expectThrowsCode(() => second.reload(options), 'ERR_BAD_OPTION');
+    expect(await first.node.ping(second.node.contact)).to.include({ id: second.id });
   });
 
   it('keeps its certificates if the new options name no transport', async () => {

@@ -11,6 +11,10 @@ import { sized } from '../support/size.js';
 import { sizeOf } from '../support/size-of.js';
 import { id, reasonOf, warningsOf, withNodes } from './with-nodes.js';
 
+interface Workers {
+  readonly workerNodes?: Readonly<Record<string, unknown>>;
+}
+
 describe('node.find', () => {
   it('warns if a missing id looks like a name', () =>
     withNodes(2, async (_nodes, a) => {

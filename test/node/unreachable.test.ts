@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { Contact } from '../../src/index.js';
+import { byDistance } from '../support/owners.js';
 import { id, withNodes } from './with-nodes.js';
 
 describe('node.unreachable', () => {
@@ -32,6 +33,23 @@ describe('node.unreachable', () => {
       await a?.register({ id, data: 'new', vectorClock: 2 });
       expect(await b?.find(id)).to.include({ data: 'new' });
     }));
+
+  it('makes a node that is no holder ask again, instead of using its cache', () =>
+    withNodes(
+      6,
+      async (nodes) => {
+        const [host, finder] = byDistance(nodes, 'thing')
+          .reverse()
+          .map((name) => nodes.get(name));
+        await host?.register({ id, data: 'old' });
+        const cached = (await finder?.find(id)) as Contact;
+        await host?.register({ id, data: 'new' });
+        expect(await finder?.find(id)).to.include({ data: 'old' });
+        finder?.unreachable(cached);
+        expect(await finder?.find(id)).to.include({ data: 'new' });
+      },
+      { replicas: 2 },
+    ));
 
   it('takes a node out of the table', () =>
     withNodes(3, async (_nodes, a, b) => {
