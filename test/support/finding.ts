@@ -55,7 +55,11 @@ export class Finding extends LookupNetwork {
       unreachable: this.unreachable,
       liveness: this.liveness,
       options: { runtime: this.runtime, replicas: this.lookupRunner.k },
-      routing: { isTooFarToHold: () => this.isTooFar, isLostSince: () => false },
+      routing: {
+        isTooFarToHold: () => this.isTooFar,
+        isLostSince: () => false,
+        lostNodes: { contactsLostSince: () => [] },
+      },
       quorum: {
         isAlone: options.expected === 1 && options.start.length === 0,
         reachesMajority: async () => false,

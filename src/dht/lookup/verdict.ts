@@ -14,6 +14,7 @@
 // - In a network with several transports, the nodes of each were searched (`sides.ts`).
 // - No holder has a handed-off copy that is still waiting for its host's confirmation. `alive` ignores those.
 // - At most half of the responding holders are joining or closing.
+// - If holders have just crashed and others survive, one survivor has responded. Only a survivor can pass the copy on.
 //
 // Three further doubts each cause one retry. If no time is left for it, the verdict is:
 // - `unknown` if holders left during the search;
@@ -67,6 +68,8 @@ export interface Findings {
   readonly hasUnconfirmedHandoff: boolean;
   /** A copy from an unresponsive host was seen, but ignored because fewer than half of the holders have it. */
   readonly hasSilentCopy: boolean;
+  /** Some holders have just crashed, and none of the others has responded. Their replacements may lack the copy. */
+  readonly areSurvivorsSilent?: boolean;
   /** Whether a majority of the k closest nodes responds. `undefined` until they have been asked. */
   readonly hasQuorum?: boolean;
   /** This node is the only one of its group, and the application expects that. */
@@ -128,6 +131,8 @@ function verdictWithoutValue(findings: Findings, context: SearchContext): Verdic
     // The host may only be far away. A node that has just started has neither a session with it nor its round trip.
     return findings.wasJoining ? retryOrReject('later', why, context) : { type: 'unknown', why };
   }
+  if (findings.areSurvivorsSilent && !findings.hasSilentCopy && !findings.isAlone)
+    return { type: 'unknown', why: 'its holders have crashed or do not answer' };
   if (areHoldersJoiningOrClosing(findings, context))
     return retryOrReject('later', 'its holders are joining or closing', context);
   // Retry only once for holders that have left, because a malicious node can keep listing nodes that are gone.

@@ -53,6 +53,10 @@ export class LostNodes {
     return Array.from(this.#nodes.values(), ({ contact }) => contact);
   }
 
+  contactsLostSince(time: number): EncodedContact[] {
+    return [...this.#nodes.values()].flatMap(({ contact, lostAt }) => (lostAt >= time ? contact : []));
+  }
+
   /** The nodes that were lost, and have responded again at or after `time`. */
   idsReturnedSince(time: number): ContactId[] {
     return [...this.#returnedAt].flatMap(([id, at]) => (at >= time ? id : []));

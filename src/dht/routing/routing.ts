@@ -100,7 +100,7 @@ export class Routing implements CheckedTable {
     return this.#table.size;
   }
 
-  get lostNodes(): Pick<LostNodes, 'contacts' | 'idsReturnedSince'> {
+  get lostNodes(): Pick<LostNodes, 'contacts' | 'contactsLostSince' | 'idsReturnedSince'> {
     return this.#lostNodes;
   }
 
