@@ -31,7 +31,7 @@ const realTime = [
 const files = runsAll ? allFiles : quickFiles;
 const waiting = realTime.flatMap((folder) => files.filter((file) => file.startsWith(`test/${folder}/`)));
 /** It takes minutes at full size. If it began late, it would leave a core idle. */
-const longest = 'test/scenarios/peer-failures/one-network-after-partition.test.ts';
+const longest = 'test/scenarios/peer-failures/rejoining-after-partition.test.ts';
 const computing = [
   ...(runsAll ? [longest] : []),
   ...files.filter((file) => file !== longest && !waiting.includes(file)),

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { type Actors, type ActorsOptions, actors } from '../../src/actors/index.js';
 import type { VirtualRuntime } from '../../src/testing/index.js';
-import { expectCode } from '../support/expect-code.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 
 type Rooms = Actors<string>;
@@ -179,22 +178,4 @@ describe('the stop of an actor', () => {
       expect(log).to.deep.equal([]);
     }),
   );
-});
-
-describe('a host without another node', () => {
-  it('says at once that it needs `expect: 1`', async () => {
-    await new SimulatedGroup().run(async (group) => {
-      const { runtime } = group;
-      const node = await group.start('one');
-      const call = actors(node, { prefix: 'room/', activate: () => 0 }).locate('a');
-      await runtime.sleep(1);
-      expect(
-        node
-          .snapshot()
-          .warnings.map(({ message }) => message)
-          .join(),
-      ).to.include('expect: 1');
-      await expectCode(call, 'ERR_CLAIM_UNDECIDED');
-    });
-  });
 });

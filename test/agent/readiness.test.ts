@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { Machine } from '../support/agent-machines.js';
+import { AgentMachines } from '../support/agent-machines.js';
 import { outcome, put, restart, story } from '../support/simulated-agents.js';
 
 const READS = ['/v1/health', '/v1/export/prometheus', '/v1/export/traefik', '/v1/health/service/web'];
@@ -92,4 +93,18 @@ describe('an agent that reaches less than half of its members @slow', () => {
       expect(await health(b)).not.to.have.property('warning');
     }),
   );
+});
+
+describe('an agent that requires a control plane', () => {
+  it('is a guest, is not ready, and names the cause', async () => {
+    const world = new AgentMachines();
+    await world.runtime.run(async () => {
+      const agent = await world.add('agent', { requireControl: true });
+      await world.runtime.sleep(60_000);
+      const { status, json } = await agent.ask('GET', '/v1/health');
+      expect(status).to.equal(503);
+      expect(json).to.include({ control: 'guest', cause: agent.cluster.control.cause });
+      expect(json.cause).to.be.a('string');
+    });
+  });
 });

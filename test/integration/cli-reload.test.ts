@@ -2,39 +2,15 @@
 // An operator changes the configuration of an agent that runs as a process.
 
 import { execFile } from 'node:child_process';
-import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { AgentClient } from '../../src/client/index.js';
-import { built, Command, endAll, run } from '../support/command.js';
+import { built } from '../support/command.js';
 import { quietEnvironment } from '../support/consul-programs.js';
-import { withDataFolder } from '../support/data-folder.js';
 import { expectCode } from '../support/expect-code.js';
-import { freePort } from '../support/free-port.js';
 import { condaPath, suiteNeeds } from '../support/needs.js';
-
-const WEB = '[[service]]\nname = "web"\nport = 80\n';
-
-async function setUp(path: string) {
-  const folder = `${path}.d`;
-  await mkdir(folder);
-  const host = `127.0.0.1:${await freePort()}`;
-  const flags = ['--config-dir', folder, '--data', path, '--http', host];
-  return {
-    ...{ path, host, flags, client: new AgentClient({ url: host }) },
-    write: (name: string, text: string) => writeFile(join(folder, name), text, { mode: 0o600 }),
-    ask: (...words: readonly string[]) => run(...words, '--agent', host),
-    async start(environment = {}) {
-      const agent = new Command(['agent', ...flags, '--expect', '1', '--json'], environment);
-      await agent.line();
-      return agent;
-    },
-  };
-}
-
-const withFolder = (use: (parts: Awaited<ReturnType<typeof setUp>>) => Promise<void>) => () =>
-  withDataFolder(async (path) => use(await setUp(path)).finally(endAll));
+import { WEB, withFolder } from './config-folder.js';
 
 describe('an agent with a folder of configuration files', () => {
   before(built);
@@ -88,16 +64,6 @@ describe('an agent with a folder of configuration files', () => {
   );
 
   it(
-    'has the files in its backup',
-    withFolder(async ({ start, write, flags, path }) => {
-      await write('web.toml', WEB);
-      await start();
-      expect(await run('backup', `${path}.backup`, ...flags)).to.include({ code: 0 });
-      expect(await readdir(`${path}.backup/disgover.d`)).to.deep.equal(['web.toml']);
-    }),
-  );
-
-  it(
     'survives SIGHUP while it loads, and drops the carriage return of a variable',
     withFolder(async ({ start, path, client }) => {
       await writeFile(
@@ -110,25 +76,6 @@ describe('an agent with a folder of configuration files', () => {
       );
       await start({ NODE_OPTIONS: `--require ${path}.cjs`, DISGOVER_NAME: 'north\r' });
       expect((await client.health()).name).to.equal('north');
-    }),
-  );
-
-  it(
-    'is followed by `log --follow` through a restart, and into a new log',
-    withFolder(async ({ start, write, host, path }) => {
-      await write('control.toml', 'control = "sqlite"');
-      const first = await start();
-      const following = new Command(['log', '--follow', '--agent', host]);
-      await following.line(/^\s*3\b/);
-      first.signal('SIGTERM');
-      await Promise.all([first.ended, following.errorLine(/trying again/)]);
-      const second = await start();
-      expect(Number.parseInt(await following.line(/lead/), 10)).to.be.above(3);
-      second.signal('SIGTERM');
-      await second.ended;
-      await rm(path, { recursive: true });
-      await start();
-      expect(await following.line(/found/)).to.match(/^1 /);
     }),
   );
 

@@ -21,7 +21,7 @@ import { Output } from '../../../src/cli/output/output.js';
 import { Disgover, type DisgoverOptions, type TransportInfo } from '../../../src/index.js';
 import { SUBPROTOCOL } from '../../../transports/ws/url.js';
 
-/** `disgover agent` applies these itself: see test/cli/agent.test.ts. */
+/** `disgover agent` applies these itself: see test/cli/agent-*.test.ts. */
 const processKeys: readonly KeyName[] = ['start_wait', 'log.level'];
 /** Transports hide their options, so these keys have tests of their own below. */
 const addressKeys: readonly KeyName[] = ['listen', 'advertise', 'origins'];

@@ -132,3 +132,55 @@ describe('a maintenance @slow', () => {
     }),
   );
 });
+
+describe('an agent in maintenance', () => {
+  const reasonAt = (reader: Machine, { node }: Machine) =>
+    reader.cluster.members().find((member) => member.id === node.id)?.maintenance;
+
+  it(
+    'hides its present and later entries, also after a power cut, and spares their own maintenance @slow',
+    story(async ({ a, b, sleep, agreed }) => {
+      const all = async () => [await agreed('db'), await agreed('api'), await agreed('job')];
+      await put(a, 'db', { data: 1 });
+      await put(a, 'job', { data: 3 });
+      await put(b, 'db', { data: 'standby', standby: true });
+      await a.ask('PUT', '/v1/names/job/maintenance');
+      await a.ask('PUT', '/v1/maintenance?reason=kernel');
+      expect((await put(a, 'api', { data: 2 })).headers.get('x-disgover-health')).to.equal('maintenance');
+      for (const step of [async () => {}, () => restart(a, 'power cut')]) {
+        await step();
+        await sleep(5_000);
+        expect([reasonAt(b, a), ...(await all())]).to.deep.equal(['kernel', 'standby', undefined, undefined]);
+      }
+      await a.ask('DELETE', '/v1/maintenance');
+      await sleep(5_000);
+      expect([reasonAt(b, a), ...(await all())]).to.deep.equal([undefined, 1, 2, undefined]);
+    }),
+  );
+
+  it(
+    'leaves no maintenance to a server that was replaced meanwhile',
+    story(async ({ a }) => {
+      const server = { address: '127.0.0.9:80', app_name: 'web' };
+      await a.ask('PUT', '/v1/maintenance');
+      for (const last_update of [1, 2])
+        await a.ask('POST', '/registry/register_instance', { ...server, last_update });
+      await a.ask('DELETE', '/v1/maintenance');
+      expect(a.agent.instances.get(server.address)?.last_update).to.equal(2);
+    }),
+  );
+
+  it(
+    'is not in it after a write that has failed, also after a restart',
+    story(async ({ a, sleep, agreed }) => {
+      await put(a, 'db', { data: 1 });
+      a.disk.fault = 'flush';
+      expect(outcome(await a.ask('PUT', '/v1/maintenance'))).to.equal('503 ERR_OUTCOME_UNKNOWN');
+      a.disk.fault = undefined;
+      await sleep(3_000);
+      await restart(a);
+      await sleep(3_000);
+      expect(await agreed('db')).to.equal(1);
+    }),
+  );
+});

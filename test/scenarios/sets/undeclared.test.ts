@@ -1,5 +1,5 @@
 // @slow
-// Plain functions that merge, without `withSets`, and sets that are full.
+// Plain functions that merge, without `withSets`.
 // @ts-nocheck: the arbiters are written as users write them, without types.
 
 import { expect } from 'chai';
@@ -7,18 +7,9 @@ import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
 import { canonicalText, neverMerges, withSets } from '../../../src/plugin.js';
-import { SimulatedGroup } from '../../support/simulated-group.js';
+import { addWorkers, codesAt, run, workersOf } from './workers.js';
 
-const quiet = { debug() {}, info() {}, warn() {}, error() {} };
-const workersOf = (contact) => Object.keys(contact?.data?.workers ?? {}).sort();
-const codesAt = (node) => node.snapshot().warnings.map(({ code }) => code);
 const greater = (a, b) => (a !== undefined && canonicalText(a) > canonicalText(b) ? a : b);
-
-function addWorkers(a, b) {
-  if (!a?.data?.workers) return b;
-  if (!b.data?.workers) return a;
-  return { id: a.id, data: { workers: { ...a.data.workers, ...b.data.workers } } };
-}
 
 /** Keeps the higher number of each worker, and the other fields of the greater contact. So a merge can equal an input. */
 function keepHighest(a, b) {
@@ -28,15 +19,6 @@ function keepHighest(a, b) {
     workers[name] = Math.max(workers[name] ?? 0, count);
   return { ...greater({ ...a, data: null }, { ...b, data: null }), data: { workers } };
 }
-
-const run = (options, count, scenario) => {
-  const nodes = new SimulatedGroup(1, { logger: quiet, ...options });
-  return nodes.run(async () => {
-    await nodes.startMany(count);
-    await nodes.runtime.sleep(40_000);
-    await scenario(nodes);
-  });
-};
 
 describe('a set that its arbiter does not declare', () => {
   const rule = { maxBytes: 512, merge: (a, b) => (a ?? b) && { ...a, ...b } };
@@ -179,96 +161,4 @@ describe('a set without leases', () => {
       for (const name of names)
         expect(workersOf(await nodes.get('node-1').find({ name }, { fresh: true })), name).to.have.length(2);
     }));
-});
-
-describe('a full set', () => {
-  const large = (key) => ({ name: 'pool', data: { workers: { [key]: 'x'.repeat(1_200) } } });
-
-  it('is reported to its only host, and does not stop the arbiter for other names', () =>
-    run({ arbiter: addWorkers }, 2, async (nodes) => {
-      const [host] = nodes.all;
-      for (let key = 0; key < 120; key++) await host.register(large(key));
-      expect(codesAt(host)).to.include('ERR_SET_FULL');
-      await host.register({ name: 'other', data: { workers: { ada: 1 } } });
-      expect(
-        workersOf(await host.register({ name: 'other', data: { workers: { grace: 1 } } })),
-      ).to.have.length(2);
-    }));
-
-  for (const [accepted, refused] of [
-    [2_400, 900],
-    [1_200, 2_200],
-  ])
-    for (const key of ['a', 'z'])
-      it(`keeps the ${accepted} bytes of a closed host when nodes join, and not the refused element "${key}"`, () =>
-        run({ arbiter: addWorkers }, 4, async (nodes) => {
-          const add = (host, worker, bytes = 1) =>
-            nodes.get(host).register({ name: 'pool', data: { workers: { [worker]: 'x'.repeat(bytes) } } });
-          await add('node-0', 'b');
-          await add('node-1', 'c');
-          await add('node-3', 'gone', accepted);
-          await nodes.get('node-3').close();
-          nodes.byName.delete('node-3');
-          await add('node-0', key, refused);
-          for (const newcomer of ['new-0', 'new-1', 'new-2', 'new-3']) {
-            await nodes.start(newcomer, ['node-0']);
-            await add('node-1', 'c');
-            await nodes.runtime.sleep(5_000);
-            for (const node of nodes.all)
-              expect(workersOf(await node.find({ name: 'pool' }, { fresh: true }))).to.deep.equal([
-                'b',
-                'c',
-                'gone',
-              ]);
-          }
-        }));
-
-  it('with leases takes a small part that comes after one for which it has no room', () =>
-    run(
-      { arbiter: addWorkers, arbiterParts: ({ data }) => data?.workers !== undefined },
-      5,
-      async (nodes) => {
-        for (const key of [0, 1, 2]) await nodes.get(`node-${key}`).register(large(key));
-        await nodes.get('node-3').register({ name: 'pool', data: { workers: { small: 1 } } });
-        expect(workersOf(await nodes.get('node-4').find({ name: 'pool' }, { fresh: true }))).to.deep.equal([
-          '0',
-          '1',
-          'small',
-        ]);
-      },
-    ));
-
-  it('of a custom arbiter is reported to the hosts that its merge has no room for', () =>
-    run({ arbiter: addWorkers }, 5, async (nodes) => {
-      const told = new Set();
-      for (const [name, host] of nodes.byName) {
-        host.on('registrationRefused', ({ code }) => told.add(`${name} ${code}`));
-        await host.register(
-          { name: 'pool', data: { workers: { [name]: 'x'.repeat(900) } } },
-          { ttlMs: 30_000 },
-        );
-      }
-      await nodes.runtime.sleep(15_000);
-      const kept = workersOf(await nodes.get('node-0').find({ name: 'pool' }, { fresh: true }));
-      const dropped = [...nodes.byName.keys()].filter((name) => !kept.includes(name));
-      expect(dropped).to.have.length(2);
-      expect([...told]).to.have.members(dropped.map((name) => `${name} SET_FULL`));
-    }));
-
-  for (const leases of [false, true])
-    it(`is reported to exactly the hosts whose elements it lacks, ${leases ? 'with' : 'without'} leases`, () =>
-      run(gSet({ path: 'workers', maxEntries: 3, leases }), 6, async (nodes) => {
-        const refusals = [];
-        for (const [name, host] of nodes.byName) {
-          host.on('registrationRefused', ({ code }) => refusals.push(`${name} ${code}`));
-          await host.register({ name: 'pool', data: { workers: { [name]: 1 } } }, { ttlMs: 30_000 });
-        }
-        // A host whose element was pushed out later learns that when it renews its registration.
-        await nodes.runtime.sleep(15_000);
-        const kept = workersOf(await nodes.any().find({ name: 'pool' }, { fresh: true }));
-        const dropped = [...nodes.byName.keys()].filter((name) => !kept.includes(name));
-        expect(dropped).to.have.length(3);
-        expect(refusals).to.have.members(dropped.map((name) => `${name} SET_FULL`));
-        expect(codesAt(nodes.get(dropped[0]))).to.deep.equal(['ERR_SET_FULL']);
-      }));
 });

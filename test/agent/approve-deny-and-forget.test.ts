@@ -104,20 +104,6 @@ describe("an operator's decision", () => {
   );
 });
 
-describe('an agent that requires a control plane', () => {
-  it('is a guest, is not ready, and names the cause', async () => {
-    const world = new AgentMachines();
-    await world.runtime.run(async () => {
-      const agent = await world.add('agent', { requireControl: true });
-      await world.runtime.sleep(60_000);
-      const { status, json } = await agent.ask('GET', '/v1/health');
-      expect(status).to.equal(503);
-      expect(json).to.include({ control: 'guest', cause: agent.cluster.control.cause });
-      expect(json.cause).to.be.a('string');
-    });
-  });
-});
-
 describe('members that have ended', () => {
   it(
     'are listed by state, and forgotten at all members: by name, or all at once',

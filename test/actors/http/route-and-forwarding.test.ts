@@ -1,15 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, request } from 'node:http';
+import { type IncomingMessage, request } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import express from 'express';
-import fastify from 'fastify';
-import { WebSocket } from 'ws';
 import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
-import { type ActorHost, ActorHosts, connectTo, join, post } from '../../support/actor-hosts.js';
+import { type ActorHost, ActorHosts, connectTo, post } from '../../support/actor-hosts.js';
 import { pair, pem } from '../../support/certificates.js';
 import { until } from '../../support/until.js';
 
@@ -25,39 +22,6 @@ describe('actors over HTTP', () => {
     const now = runtime.now();
     runtime.now = () => now;
   }
-
-  describe('an upgrade that waits for its actor', () => {
-    it('gets 503 when the host that forwards it has drained', async () => {
-      const [begun, activated] = [withResolvers(), withResolvers<number>()];
-      const activate = () => {
-        begun.resolve();
-        return activated.promise;
-      };
-      const [owner, front] = [await hosts.start({ activate }), await hosts.start()];
-      const located = owner.rooms.locate('a');
-      await begun.promise;
-      const joining = join(front).catch(String);
-      await once(owner.server, 'upgrade');
-      await front.rooms.drain();
-      expect(await joining).to.include('503');
-      activated.resolve(0);
-      await located;
-    });
-
-    it('does not reach it if the client has left', async () => {
-      const activated = withResolvers<number>();
-      const { server, url, rooms } = await hosts.start({ activate: () => activated.promise });
-      const client = new WebSocket(`${url}/a`).on('error', () => {});
-      const [request, socket, head] = await once(server.removeAllListeners('upgrade'), 'upgrade');
-      let calls = 0;
-      const upgraded = rooms.upgrade('a', request, socket, head, () => socket.destroy(void calls++));
-      client.terminate();
-      await once(socket, 'end');
-      activated.resolve(0);
-      await upgraded;
-      expect(calls).to.equal(0);
-    });
-  });
 
   describe('a request', () => {
     it('reaches the owner with its method, path and headers, and gets its whole response', async () => {
@@ -414,137 +378,6 @@ describe('actors over HTTP', () => {
         { name: 'bad', during: 'activate', error },
         { name: 'a', during: 'handle', error },
       ]);
-    });
-  });
-
-  describe('a WebSocket', () => {
-    it("reaches the owner from any host, and gets the actor's refusal", async () => {
-      for (const host of await hosts.ownerAndFront()) {
-        expect((await join(host)).greeting).to.equal('hi at 0');
-        expect(await join(host, '/a/private').catch(String)).to.include('401');
-      }
-    });
-
-    it('gets the status 500 if its handler throws before the handshake', async () => {
-      const host = await hosts.start();
-      host.server
-        .removeAllListeners('upgrade')
-        .on('upgrade', (request, socket, head) =>
-          host.rooms.upgrade('a', request, socket, head, () => Promise.reject(new Error('no'))),
-        );
-      expect(await join(host).catch(String)).to.include('500');
-    });
-
-    it('closes at its actor if the client leaves before the handshake', async () => {
-      const [owner, front] = await hosts.ownerAndFront();
-      const client = new WebSocket(`${front.url}/a`).on('error', () => {});
-      const [request, socket, head] = await once(owner.server.removeAllListeners('upgrade'), 'upgrade');
-      await owner.rooms.upgrade('a', request, socket, head, () => client.terminate());
-      expect(socket.destroyed).to.equal(true);
-    });
-
-    it('keeps its actor from being idle', async () => {
-      const host = await hosts.start({ idleMs: 20 });
-      const { socket } = await join(host);
-      await post(host, '/b');
-      await until(() => host.rooms.counters.deactivated === 1);
-      expect(host.rooms.counters.active).to.equal(1);
-      socket.close();
-      await until(() => host.rooms.counters.active === 0);
-    });
-
-    it('closes when its actor is lost', async () => {
-      const [owner, front] = await hosts.ownerAndFront();
-      const sockets = [await join(owner), await join(front)];
-      await owner.node.unregister({ name: 'room/a' });
-      await Promise.all(sockets.map(({ closed }) => closed));
-      await until(() => owner.rooms.counters.deactivated === 1);
-    });
-
-    it('closes when a host on its way drains, so that its server can close', async () => {
-      const [owner, front] = await hosts.ownerAndFront();
-      await front.rooms.locate('b');
-      const sockets = [await join(front, '/a'), await join(owner, '/b')];
-      await owner.rooms.drain();
-      await Promise.all(sockets.map(({ closed }) => closed));
-      expect(await post(owner, '/a')).to.include({ status: 200, host: '1' });
-      expect(await join(owner).catch(String)).to.include('503');
-      await once(owner.server.close(), 'close');
-    });
-
-    it('closes when its owner has become unresponsive', async () => {
-      const front = await hosts.start({ leaseMs: 2_000 });
-      const owner = await hosts.start();
-      // No actor has this socket, so it stays open without the node, like that of a host that is cut off.
-      owner.server.removeAllListeners('upgrade').on('upgrade', (_request, socket) => {
-        socket.on('end', () => socket.destroy()).resume();
-        socket.write('HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: test\r\n\r\n');
-      });
-      await owner.rooms.locate('a');
-      const [, socket] = await once(
-        request(`${front.url}/a`, { headers: { connection: 'upgrade', upgrade: 'test' } }).end(),
-        'upgrade',
-      );
-      await owner.node.close({ timeoutMs: 0 });
-      await once(socket.resume(), 'close');
-      expect(front.rooms.counters.forwarded).to.equal(1);
-    });
-  });
-
-  describe('a framework', () => {
-    async function withExpress(parsesFirst = false): Promise<ActorHost> {
-      const app = express();
-      const host = await hosts.start({ server: createServer(app) });
-      if (parsesFirst) app.use(express.json());
-      app.use('/rooms/:name', (request, response, next) =>
-        host.rooms.route(request.params.name, request, response, (room) => {
-          response.locals.room = room;
-          next();
-        }),
-      );
-      app.post('/rooms/:name/say', express.json(), ({ body }, response) =>
-        response.json({ ...body, ...response.locals }),
-      );
-      return host;
-    }
-
-    async function withFastify() {
-      const app = fastify().decorateRequest('room');
-      app.addHook<{ Params: { name: string } }>('onRequest', (request, reply, done) => {
-        host.rooms.route(request.params.name, request.raw, reply.raw, (room) => {
-          request.setDecorator('room', room);
-          done();
-        });
-      });
-      app.post('/rooms/:name/say', (request) => ({
-        ...(request.body as object),
-        room: request.getDecorator('room'),
-      }));
-      await app.ready();
-      const host: ActorHost = await hosts.start({ server: app.server });
-      return { ...host, app };
-    }
-
-    const say = (host: ActorHost) =>
-      post(host, '/rooms/a/say', '{"text":"hi"}', { 'content-type': 'application/json' });
-
-    for (const [title, start] of Object.entries({ Express: withExpress, Fastify: withFastify }))
-      it(`such as ${title} runs its routes at the owner, also after a move`, async () => {
-        const [first, second] = [await start(), await start()];
-        for (const host of [first, second]) expect((await say(host)).text).to.equal('{"text":"hi","room":0}');
-        void first.rooms.drain();
-        for (const host of [second, first]) expect((await say(host)).text).to.equal('{"text":"hi","room":1}');
-      });
-
-    it('can inject a request in its tests', async () => {
-      const { app, rooms } = await withFastify();
-      const response = await app.inject({ method: 'POST', url: '/rooms/a/say', payload: { text: 'hi' } });
-      expect(response.json()).to.deep.equal({ text: 'hi', room: 0 });
-      await rooms.drain();
-    });
-
-    it('that has already read the body gets an error, even with a single host', async () => {
-      expect(await say(await withExpress(true))).to.include({ status: 500, text: 'ERR_BAD_OPTION\n' });
     });
   });
 });

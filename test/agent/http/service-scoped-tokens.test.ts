@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { withAgents } from '../../support/agents.js';
-import { ask } from '../http/running-agent.js';
+import { ask } from './running-agent.js';
 
 const [all, web] = ['0123456789abcdef', 'fedcba9876543210'] as const;
 const tokens = [

@@ -1,10 +1,9 @@
 // The decisions of operators about nodes, in virtual time.
 
 import { expect } from 'chai';
-import { controller, sqlite } from '../../src/control/index.js';
 import { identityOf } from '../support/clusters.js';
 import { controlled } from '../support/controlled-clusters.js';
-import { expectCode, expectThrowsCode } from '../support/expect-code.js';
+import { expectCode } from '../support/expect-code.js';
 
 describe("an operator's decisions about members", () => {
   it(
@@ -76,46 +75,4 @@ describe("an operator's decisions about members", () => {
       expect((await world.store.read('verdict/')).entries).to.deep.equal([]);
     }),
   );
-});
-
-describe('permissions for roles', () => {
-  const permissions = { dns: [identityOf('b').id] };
-
-  it(
-    'reserve a role for the permitted nodes',
-    controlled(async (world) => {
-      const faults: string[] = [];
-      const onFault = ({ code }: { code: string }) => faults.push(code);
-      const control = world.controller({ permissions, onFault });
-      await world.begin({ control });
-      await world.join('b', ['a'], { performs: ['dns'] });
-      await expectCode(world.join('c', ['a'], { performs: ['host', 'dns'] }), 'ERR_NOT_ADMITTED');
-      await expectCode(control.approve(identityOf('c').id), 'ERR_BAD_OPTION');
-      await world.group.get('c').close();
-      await world.join('c', ['a'], { performs: ['host'] });
-      await world.until(['a'], ({ control }) => control.members === 3);
-      expect(faults).to.deep.equal(['ERR_NOT_ADMITTED']);
-    }),
-  );
-
-  it(
-    'remove a member that takes a reserved role later',
-    controlled(async (world) => {
-      const a = await world.begin({ control: world.controller({ permissions, onFault: () => {} }) });
-      await world.join('c', ['a']);
-      await world.group.get('c').close();
-      await world.join('c', ['a'], { performs: ['dns'] });
-      await world.until(['a'], ({ control }) => control.members === 1);
-      expect(a.members().filter(({ state }) => state === 'alive')).to.have.length(1);
-    }),
-  );
-
-  it('must map each role to a list of ids', () => {
-    const store = sqlite(':memory:');
-    for (const [given, code] of [
-      [{ dns: 'b' }, 'ERR_BAD_OPTION'],
-      [{ dns: ['no id'] }, 'ERR_BAD_ID'],
-    ] as const)
-      expectThrowsCode(() => controller(store, { permissions: given as never }), code);
-  });
 });
