@@ -13,10 +13,12 @@ interface Call {
   readonly timeoutMs?: number;
 }
 
+const isWaiting = async (client: AgentClient, call: Call) => (await client.health(call)).status === 'waiting';
+
 /** @throws DisgoverError `ERR_NOT_READY` while the list of the agent may be incomplete or old. */
 export async function checkReady(client: AgentClient, call: Call): Promise<void> {
-  const { status } = await client.health(call);
-  if (status === 'waiting') throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
+  if (await isWaiting(client, call))
+    throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
 }
 
 /**
@@ -49,8 +51,9 @@ export async function namedAtAgent(
     const ids = new Set(listed.map(({ id }) => id));
     const isGone = ({ contact }: Endpoint) => contact.service === name && !ids.has(contact.id);
     if (!last?.endpoints.some(isGone)) return listed;
-    // An agent that has just restarted lists only its own instances.
-    await checkReady(client, call);
+    // An agent that has just restarted lists only its own instances, so it can add endpoints but remove none.
+    if (await isWaiting(client, call))
+      return [...listed, ...last.endpoints.filter(isGone).map(({ contact }) => contact)];
     const again = await list(name);
     if (again.length === 0) last.drop(isGone);
     return again;

@@ -793,7 +793,7 @@ describe('the resolver', () => {
       expect(origin).to.equal('http://plain');
     });
 
-    it('keeps the last list while a restarted agent does not know its cluster', async () => {
+    it('keeps the last list while a restarted agent does not know its cluster, and adds its new instances', async () => {
       let now = 0;
       const first = await startBeside(agent);
       await register('web', { port: 80 });
@@ -810,8 +810,8 @@ describe('the resolver', () => {
       });
       ends.push(() => second.close());
       for (const port of [81, 82]) await second.cluster.services.register('web', { data: { port } });
-      now += 1_000;
-      expect((await names.endpoints('web')).map(({ port }) => port)).to.deep.equal([80]);
+      for (now = 1_000; now <= 2_000; now += 1_000)
+        expect((await names.endpoints('web')).map(({ port }) => port)).to.have.members([80, 81, 82]);
     });
 
     it('does not keep the process alive', async () => {
