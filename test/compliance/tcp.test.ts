@@ -1,10 +1,11 @@
 import { tcp } from '../../transports/tcp/index.js';
 import { mutualTls, serverTls } from '../support/certificates.js';
+import { freePort } from '../support/free-port.js';
 import { complies } from '../support/transport-suite.js';
 
-complies(() => tcp(), { name: 'tcp on IPv4' });
-complies(() => tcp({ host: '::1' }), { name: 'tcp on IPv6 @slow' });
-complies(() => tcp({ tls: serverTls }), { name: 'tcp with TLS' });
-complies(() => tcp({ tls: mutualTls }), {
+complies(async () => tcp({ port: await freePort() }), { name: 'tcp on IPv4' });
+complies(async () => tcp({ port: await freePort(), host: '::1' }), { name: 'tcp on IPv6 @slow' });
+complies(async () => tcp({ port: await freePort(), tls: serverTls }), { name: 'tcp with TLS' });
+complies(async () => tcp({ port: await freePort(), tls: mutualTls }), {
   name: 'tcp with TLS and certificates on both sides @slow',
 });

@@ -1,6 +1,7 @@
 import WebSocket from 'ws';
 import { ws as browserWs } from '../../transports/ws/index.browser.js';
 import { ws } from '../../transports/ws/index.js';
+import { freePort } from '../support/free-port.js';
 import { complies } from '../support/transport-suite.js';
 
 describe('with the WebSocket of a platform', () => {
@@ -15,5 +16,9 @@ describe('with the WebSocket of a platform', () => {
     platform.WebSocket = before;
   });
 
-  complies(() => browserWs(), { name: 'ws in a browser', listener: () => ws(), skips: /ECONNREFUSED/ });
+  complies(() => browserWs(), {
+    name: 'ws in a browser',
+    listener: async () => ws({ port: await freePort() }),
+    skips: /ECONNREFUSED/,
+  });
 });

@@ -3,12 +3,13 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { ws } from '../../transports/ws/index.js';
 import { serverTls } from '../support/certificates.js';
+import { freePort } from '../support/free-port.js';
 import { complies } from '../support/transport-suite.js';
 
-complies(() => ws(), { name: 'ws on IPv4' });
-complies(() => ws({ host: '::1' }), { name: 'ws on IPv6 @slow' });
+complies(async () => ws({ port: await freePort() }), { name: 'ws on IPv4' });
+complies(async () => ws({ port: await freePort(), host: '::1' }), { name: 'ws on IPv6 @slow' });
 
-complies(() => ws({ tls: serverTls }), { name: 'ws over TLS @slow' });
+complies(async () => ws({ port: await freePort(), tls: serverTls }), { name: 'ws over TLS @slow' });
 
 describe('with a shared HTTP server', () => {
   const servers: Server[] = [];

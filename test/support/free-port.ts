@@ -1,24 +1,45 @@
-// For programs that must be told where to listen.
+// For programs that must be told where to listen, and for tests that come back to a port after its listener has closed.
+//
+// No other test takes such a port while it is unused. The ports lie below those that systems hand out by themselves, and
+// each process draws them from blocks of its own. It reserves a block by binding the block's first port until it exits.
 
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 
-/** Below the ports that systems hand out by themselves: no connection and no listener of another test takes one meanwhile. */
-const [FIRST, LAST] = [15_000, 32_000];
+const FIRST_PORT = 15_000;
+const BLOCK_SIZE = 100;
+const BLOCKS = 170;
 
-// Each process begins elsewhere, and names no port twice.
-let next = randomInt(FIRST, LAST);
+const unused: number[] = [];
+/** Concurrent calls share one reservation. */
+let reserving: Promise<void> | undefined;
 
 /** A port of the loopback that is free, for TCP and UDP. */
 export async function freePort(): Promise<number> {
-  for (let tried = FIRST; tried < LAST; tried++) {
-    const port = next;
-    next = port + 1 < LAST ? port + 1 : FIRST;
-    if (await isFree(port)) return port;
+  for (let tried = 0; tried < BLOCKS * BLOCK_SIZE; tried++) {
+    const port = unused.shift();
+    if (port === undefined) {
+      reserving ??= reserve(randomInt(BLOCKS)).finally(() => (reserving = undefined));
+      await reserving;
+    } else if (await isFree(port)) return port;
   }
   throw new Error('no port is free');
+}
+
+/** Adds the ports of a block to `unused`, unless it is reserved already. */
+async function reserve(block: number): Promise<void> {
+  const first = FIRST_PORT + block * BLOCK_SIZE;
+  const socket = createSocket('udp4');
+  try {
+    await once(socket.bind(first, '127.0.0.1'), 'listening');
+  } catch {
+    socket.close();
+    return;
+  }
+  socket.unref();
+  for (let port = first + 1; port < first + BLOCK_SIZE; port++) unused.push(port);
 }
 
 async function isFree(port: number): Promise<boolean> {
