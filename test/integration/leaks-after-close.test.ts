@@ -46,10 +46,12 @@ describe('closing a node on TCP', () => {
   });
 
   it('leaves no handle when its start is aborted at any point', async () => {
-    const first = await Disgover.start({ transport: tcp() });
+    await using first = await Disgover.start({ transport: tcp() });
     const before = await ofTheTest();
     const outcomes = { started: 0, aborted: 0 };
-    for (let turns = 0; turns < 60; turns += sized(3, 1)) {
+    // A start may take any number of turns, so the sweep goes on, in growing steps, until one has succeeded.
+    const next = (turns: number) => (turns < 60 ? turns + sized(3, 1) : 2 * turns);
+    for (let turns = 0; turns < (outcomes.started > 0 ? 60 : 10_000_000); turns = next(turns)) {
       const stop = new AbortController();
       const reason = new Error('enough');
       const starting = Disgover.start(
@@ -71,7 +73,6 @@ describe('closing a node on TCP', () => {
     }
     expect(await settled(before)).to.deep.equal(before);
     expect(Math.min(outcomes.started, outcomes.aborted), JSON.stringify(outcomes)).to.be.above(0);
-    await first.close();
   });
 
   it('leaves no handle at any point of a lookup or an announce', async () => {

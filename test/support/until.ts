@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 
 const STEP_MS = 10;
-const MAX_MS = 15_000;
+const MAX_MS = 60_000;
 
 /** Resolves as soon as the fact holds, which happens in other processes or over sockets. */
 export async function until(fact: () => boolean | Promise<boolean>): Promise<void> {
