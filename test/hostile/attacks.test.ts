@@ -11,6 +11,7 @@ import { Disgover, type Transport } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { contactWith } from '../support/bad-json.js';
 import { expectCode } from '../support/expect-code.js';
+import { freePort } from '../support/free-port.js';
 import { idOf, keyOfName } from '../support/ids.js';
 import { contactBytes, frames, RawListener, RawPeer } from '../support/raw-peer.js';
 import { Victim } from '../support/victim.js';
@@ -44,11 +45,7 @@ describe('a node under attack', () => {
   };
 
   /** Where nobody listens. */
-  const deadAddress = async () => {
-    const dead = await RawListener.listen();
-    await dead.close();
-    return dead.contact.transport;
-  };
+  const deadAddress = async () => ({ type: 'tcp', host: '127.0.0.1', port: await freePort() });
 
   const nodes = () => victim.node.snapshot().nodes;
 
@@ -477,9 +474,7 @@ describe('a node under attack', () => {
 
   context('by its own id or address', () => {
     it('stays alone and keeps no link when its seed is itself', async () => {
-      const { contact } = await listen();
-      const { port } = contact.transport as { port: number };
-      await Promise.all(open.splice(0).map((close) => close()));
+      const port = await freePort();
       await victim.close();
       victim = await Victim.start({ transport: tcp({ port }), seeds: [`tcp://127.0.0.1:${port}`] });
       expect(victim.node.state).to.equal('alone');

@@ -15,6 +15,7 @@ import { guardedLookup } from '../../src/io/sockets/guarded-lookup.js';
 import { DialPolicy } from '../../src/net/session/dial-policy.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { memory } from '../../transports/memory/index.js';
+import { freePort } from '../support/free-port.js';
 import { idOf } from '../support/ids.js';
 import { needs } from '../support/needs.js';
 import { RawListener } from '../support/raw-peer.js';
@@ -287,7 +288,7 @@ describe('a name that resolves differently a moment later', () => {
 
   it('is dialled at the checked address, or not at all', async function () {
     needs(this, 'whole loopback');
-    const bait = await RawListener.listen();
+    const bait = await RawListener.listen({}, await freePort());
     try {
       expect(await dial(bait.port, '127.0.0.2', '127.0.0.1')).to.include({
         code: 'ECONNREFUSED',

@@ -1,15 +1,19 @@
 // A peer tries to end another host's claim, with the messages of a closing node or of a successor.
 
 import { expect } from 'chai';
-import { type ClaimResult, Disgover } from '../../src/index.js';
+import { type ClaimResult, Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from '../support/ids.js';
 import { RawListener, RawPeer } from '../support/raw-peer.js';
+import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const id = idOf('cart');
 const WITHDRAWS_ALL = [14, Buffer.from([1])] as const;
 /** Reserves the id, and calls the hosts of all its copies dead. */
 const TAKES_OVER = [11, Buffer.from([4, ...Buffer.from(id, 'base64'), 0, ...Buffer.alloc(6, 0xff)])] as const;
+
+const start = (options?: Partial<DisgoverOptions>) =>
+  Disgover.start({ transport: tcp(), runtime: new StallFreeRuntime(), ...options });
 
 describe('a peer beside a living owner', () => {
   let holder: Disgover;
@@ -18,8 +22,8 @@ describe('a peer beside a living owner', () => {
   let address: { host: string; port: number };
 
   beforeEach(async () => {
-    holder = await Disgover.start({ transport: tcp() });
-    owner = await Disgover.start({ transport: tcp(), seeds: [holder.contact] });
+    holder = await start();
+    owner = await start({ seeds: [holder.contact] });
     address = holder.contact.transport as never;
     claim = await owner.claim({ id, data: 'owner', vectorClock: 5 });
   });
@@ -41,7 +45,7 @@ describe('a peer beside a living owner', () => {
   });
 
   it("cannot do so under the owner's id and address, if the owner has no key", async () => {
-    const plain = await Disgover.start({ id: idOf('plain'), transport: tcp(), seeds: [holder.contact] });
+    const plain = await start({ id: idOf('plain'), seeds: [holder.contact] });
     await claim.release();
     claim = await plain.claim({ id, data: 'owner' });
     const peer = await RawPeer.greeted(address, {

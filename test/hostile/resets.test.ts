@@ -9,6 +9,7 @@ import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
 import { mutualTls, serverTls } from '../support/certificates.js';
 import { upgradeRequest } from '../support/raw-web-socket.js';
+import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const listeners = {
   TCP: () => tcp(),
@@ -27,11 +28,13 @@ const beginnings = {
 
 describe('resets', () => {
   for (const [name, transport] of Object.entries(listeners)) {
+    const start = () => Disgover.start({ transport: transport(), runtime: new StallFreeRuntime() });
+
     context(`at a port of ${name}`, () => {
       for (const [said, bytes] of Object.entries(beginnings)) {
         it(`after ${said} end only that socket`, async () => {
-          const node = await Disgover.start({ transport: transport() });
-          const honest = await Disgover.start({ transport: transport() });
+          const node = await start();
+          const honest = await start();
           try {
             const { port } = node.contact.transport as { port: number };
             const socket = connect({ port, host: '127.0.0.1' }).on('error', () => undefined);
@@ -42,7 +45,7 @@ describe('resets', () => {
             await honest.ping(node.contact);
             socket.resetAndDestroy();
             await closed;
-            const other = await Disgover.start({ transport: transport() });
+            const other = await start();
             expect((await other.ping(node.contact))?.id).to.equal(node.id);
             await other.close();
           } finally {

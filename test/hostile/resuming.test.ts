@@ -5,11 +5,12 @@ import { HOST_KEY } from '../../src/base/local-view.js';
 import { decode } from '../../src/base/wire/decode.js';
 import { encode } from '../../src/base/wire/encode.js';
 import type { Nodes } from '../../src/base/wire/messages.js';
-import { type ClaimResult, Disgover } from '../../src/index.js';
+import { type ClaimResult, Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from '../support/ids.js';
 import { RawKeys } from '../support/raw-keys.js';
 import { type FindNodeFields, RawListener, RawPeer, u16 } from '../support/raw-peer.js';
+import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const id = idOf('cart');
 const RESUMES = [17, Buffer.alloc(0)] as const;
@@ -17,13 +18,16 @@ const LEASE_OF_A_MINUTE = [15, u16(600)] as const;
 /** Reserves the id, and calls the hosts of all its copies dead. */
 const TAKES_OVER = [11, Buffer.from([4, ...Buffer.from(id, 'base64'), 0, ...Buffer.alloc(6, 0xff)])] as const;
 
+const start = (options?: Partial<DisgoverOptions>) =>
+  Disgover.start({ transport: tcp(), runtime: new StallFreeRuntime(), ...options });
+
 describe('the request of a host that resumes', () => {
   let holder: Disgover;
   let address: { host: string; port: number };
   let opened: { close(): unknown }[];
 
   beforeEach(async () => {
-    holder = await Disgover.start({ transport: tcp() });
+    holder = await start();
     address = holder.contact.transport as never;
     opened = [holder];
   });
@@ -45,9 +49,7 @@ describe('the request of a host that resumes', () => {
   }
 
   async function startOwner(options = {}): Promise<[Disgover, ClaimResult]> {
-    const owner = closedLater(
-      await Disgover.start({ transport: tcp(), seeds: [holder.contact], ...options }),
-    );
+    const owner = closedLater(await start({ seeds: [holder.contact], ...options }));
     const contact = { id, [HOST_KEY]: 'key' };
     return [owner, await owner.claim(contact, { leaseMs: 60_000 })];
   }

@@ -1,16 +1,11 @@
 import type { LookupAddress } from 'node:dns';
-import {
-  type AddressInfo,
-  connect as connectPlain,
-  createServer,
-  type LookupFunction,
-  type Server,
-} from 'node:net';
+import { connect as connectPlain, createServer, type LookupFunction, type Server } from 'node:net';
 import { expect } from 'chai';
 import { guardedLookup } from '../../../src/io/sockets/guarded-lookup.js';
 import { type DialGuard, DisgoverError } from '../../../src/plugin.js';
 import { connect } from '../../../transports/sockets/connect.js';
 import { expectCode } from '../../support/expect-code.js';
+import { freePort } from '../../support/free-port.js';
 import { needs } from '../../support/needs.js';
 import { until } from '../../support/until.js';
 
@@ -118,8 +113,9 @@ describe('a connection with a guard', () => {
       connections++;
       socket.destroy();
     });
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    port = (server.address() as AddressInfo).port;
+    // No other test may listen at this port of 127.0.0.2.
+    port = await freePort();
+    await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
   });
 
   afterEach(() => new Promise((resolve) => server.close(resolve)));

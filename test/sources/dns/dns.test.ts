@@ -1,6 +1,8 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import dns from 'node:dns';
 import { expect } from 'chai';
 import { TRUNCATED_RESPONSE } from 'dns-packet';
+import type { Runtime } from '../../../src/base/contracts/runtime.js';
 import { dnsNames, dnsSrv } from '../../../src/sources/dns/index.js';
 import { systemServers } from '../../../src/sources/dns/options.js';
 import { inSrvOrder } from '../../../src/sources/dns/srv-order.js';
@@ -9,6 +11,7 @@ import { address, type DnsReply, DnsServer, type Respond, srv } from '../../supp
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { Reading, sourceContext } from '../../support/sources.js';
 import { SteadyRuntime } from '../../support/steady-runtime.js';
+import { until } from '../../support/until.js';
 
 const SERVICE = '_disgover._tcp.example.net';
 const [NXDOMAIN, SERVFAIL, REFUSED, FORMERR, NOTIMP] = [3, 2, 5, 1, 4];
@@ -29,8 +32,14 @@ const read = (
   readings.push(reading);
   return reading;
 };
+/** Time stands still: each query first waits for an import, so one address family may be far behind the other. */
 const ask = (server: DnsServer, options = '') =>
-  read(`dnssrv://${SERVICE}?server=${server.address}${options}`);
+  read(
+    `dnssrv://${SERVICE}?server=${server.address}${options}`,
+    sourceContext({ runtime: new VirtualRuntime() }),
+  );
+const askWithin = (server: DnsServer, timeoutMs: number) =>
+  read(`dnssrv://${SERVICE}?server=${server.address}&timeoutMs=${timeoutMs}`);
 
 afterEach(async () => {
   await Promise.all(readings.map((reading) => reading.stop()));
@@ -108,7 +117,7 @@ describe('dnsSrv', () => {
         const server = await serve((question, over, id, hasEdns) =>
           hasEdns ? refusal : answer(question, over, id, hasEdns),
         );
-        expect(await ask(server, '&timeoutMs=100').next()).to.deep.equal(['tcp://10.0.0.1:6742']);
+        expect(await askWithin(server, 100).next()).to.deep.equal(['tcp://10.0.0.1:6742']);
       });
     }
   });
@@ -181,9 +190,18 @@ describe('dnsSrv', () => {
   });
 
   it('uses a new source port and id for each query', async () => {
-    const server = await serve(zone({ 'a.example.net': ['10.0.0.1'], 'b.example.net': ['10.0.0.2'] }));
-    await ask(server).next();
-    expect(new Set(server.askers.map(({ port }) => port)).size).to.equal(5);
+    // The system may give a new socket the port of a closed one. So the four queries for addresses stay open.
+    const answer = zone({ 'a.example.net': [], 'b.example.net': [] });
+    const server = await serve((question, ...rest) =>
+      question.type === 'SRV' ? answer(question, ...rest) : undefined,
+    );
+    let sockets = 0;
+    const count = () => sockets++;
+    subscribe('udp.socket', count);
+    ask(server);
+    await until(() => server.askers.length === 5).finally(() => unsubscribe('udp.socket', count));
+    expect(sockets).to.equal(5);
+    expect(new Set(server.askers.slice(1).map(({ port }) => port)).size).to.equal(4);
     expect(new Set(server.askers.map(({ id }) => id)).size).to.be.greaterThan(3);
   });
 
@@ -241,7 +259,7 @@ describe('dnsSrv', () => {
     ];
     for (const [what, respond, code] of fails) {
       it(`ends with ${code} because ${what}`, async () => {
-        await expectCode(ask(await serve(respond), '&timeoutMs=50').next(), code);
+        await expectCode(askWithin(await serve(respond), 50).next(), code);
       });
     }
 
@@ -310,8 +328,8 @@ describe('dnsSrv', () => {
 });
 
 describe('dnsNames', () => {
-  const follow = (text: string) => {
-    const reading = new Reading(dnsNames(text), sourceContext({ runtime: new SteadyRuntime(10) }));
+  const follow = (text: string, runtime: Runtime = new VirtualRuntime()) => {
+    const reading = new Reading(dnsNames(text), sourceContext({ runtime }));
     readings.push(reading);
     return reading;
   };
@@ -334,7 +352,10 @@ describe('dnsNames', () => {
     const server = await serve(({ type, name }) =>
       type === 'A' ? { answers: [address(name, '10.0.0.1')] } : undefined,
     );
-    const reading = follow(`dns://nodes.example.net:6742?server=${server.address}&timeoutMs=60000`);
+    const reading = follow(
+      `dns://nodes.example.net:6742?server=${server.address}&timeoutMs=60000`,
+      new SteadyRuntime(10),
+    );
     expect(await reading.next()).to.deep.equal(['tcp://10.0.0.1:6742']);
   });
 
@@ -343,9 +364,11 @@ describe('dnsNames', () => {
     const server = await serve(({ type, name }) =>
       type === 'A' ? { answers: hosts.map((host) => address(name, host, 0)) } : ipv6,
     );
-    const reading = follow(`dns://nodes.example.net:6742?server=${server.address}&minTtlMs=500`);
+    const runtime = new VirtualRuntime();
+    const reading = follow(`dns://nodes.example.net:6742?server=${server.address}&minTtlMs=500`, runtime);
     expect(await reading.next()).to.have.length(2);
     [hosts, ipv6] = [['10.0.0.2'], { rcode: SERVFAIL }];
+    await runtime.advance(600);
     expect(await reading.next()).to.have.members(['tcp://10.0.0.2:6742', 'tcp://[fd00::1]:6742']);
   });
 

@@ -222,10 +222,13 @@ describe('multicast', () => {
     });
 
     it('forgets a node that is no longer heard', async () => {
-      const a = join('a');
+      // The clock stands still, so that the node cannot expire before it is yielded.
+      let now = Date.now();
+      const a = join('a', { runtime: Object.assign(new SystemRuntime(), { now: () => now }) });
       await a.next();
       await send(packet(body('b'), { lifetime: 1 }));
       await a.until(knows('b'));
+      now += 1_000;
       await a.until(knows());
     });
 

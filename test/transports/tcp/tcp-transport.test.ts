@@ -1,9 +1,10 @@
 import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { expect } from 'chai';
 import type { Link, TransportInfo } from '../../../src/plugin.js';
 import { type TcpOptions, tcp } from '../../../transports/tcp/index.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { freePort } from '../../support/free-port.js';
 import { received } from '../raw-pairs.js';
 import { listenTo, rawServer } from './raw-peer.js';
 
@@ -170,12 +171,7 @@ describe('tcp', () => {
     });
 
     it("rejects with ERR_DIAL_FAILED and the system's reason as its cause", async () => {
-      const { info, close, accepted } = await rawServer();
-      connect(info.port, info.host)
-        .on('error', () => undefined)
-        .unref();
-      await accepted;
-      await close();
+      const info = { host: '127.0.0.1', port: await freePort() };
       const { cause } = await expectCode(dial(info), 'ERR_DIAL_FAILED');
       expect(cause).to.include({ code: 'ECONNREFUSED' });
     });
