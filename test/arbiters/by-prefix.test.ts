@@ -5,10 +5,10 @@ import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
 import { type ArbiterFunction, type Contact, contactIdOfBytes, idOf } from '../../src/index.js';
 import { descriptionOf, greatest } from '../../src/plugin.js';
-import { checkArbiter } from '../../src/testing/arbiter-kit/check-arbiter.js';
 import { identityOf } from '../support/agent-machines.js';
 import { outcome, put, remove, restart, story } from '../support/simulated-agents.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
+import { checkArbiter } from '../support/untimed-arbiter-check.js';
 
 const rankOf = ({ data }: Contact) => (typeof data === 'number' ? data : 0);
 const priority = greatest(

@@ -4,6 +4,7 @@ import { Hub, memory } from '../../transports/memory/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
 import { expectCode } from '../support/expect-code.js';
+import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const network = new Hub();
 const transports = { tcp: () => tcp(), ws: () => ws({ port: 0 }), memory: () => memory({ network }) };
@@ -15,8 +16,9 @@ for (const [type, create] of Object.entries(transports))
     let transport: { host: string; port: number };
 
     beforeEach(async () => {
-      host = await Disgover.start({ transport: create() });
-      other = await Disgover.start({ transport: create() });
+      const runtime = new StallFreeRuntime();
+      host = await Disgover.start({ transport: create(), runtime });
+      other = await Disgover.start({ transport: create(), runtime });
       transport = { host: String(host.contact.transport?.host), port: Number(host.contact.transport?.port) };
     });
     afterEach(() => Promise.all([host.close(), other.close()]));

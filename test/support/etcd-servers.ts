@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freePort } from './free-port.js';
 import { PeerRelay } from './peer-relay.js';
+import { until } from './until.js';
 
 const { NODE_V8_COVERAGE: _, ...env } = process.env;
 
@@ -131,13 +132,19 @@ export class EtcdServers {
     throw new Error('etcd has no leader after 15 s');
   }
 
-  /** The server that leads the others. */
+  /** The server that leads the others. Waits while that one stalls, or during an election. */
   async leader(): Promise<number> {
-    for (const i of this.#servers.keys()) {
-      const { leader, id } = await this.#status(i).catch(() => ({ leader: '', id: '-' }));
-      if (leader === id) return i;
-    }
-    throw new Error('etcd has no leader');
+    const leads = (i: number) =>
+      this.#status(i).then(
+        ({ leader, id }) => leader === id,
+        () => false,
+      );
+    let found = -1;
+    await until(async () => {
+      found = (found + 1) % this.#servers.length;
+      return await leads(found);
+    });
+    return found;
   }
 
   /** Cuts one off from the others, which go on hearing each other; its clients still reach it. */

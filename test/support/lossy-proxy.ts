@@ -10,7 +10,10 @@ export type Fate = 'pass' | 'lose' | 'hold';
 export class LossyProxy {
   readonly #target: string;
   readonly #fateOf: (path: string, body: string) => Fate;
-  readonly #server = createServer((request, response) => this.#answer(request, response));
+  // A request that its client has given up may still wait at the target when a later test kills that.
+  readonly #server = createServer((request, response) =>
+    this.#answer(request, response).catch(() => response.destroy()),
+  );
   readonly #held: (() => Promise<unknown>)[] = [];
 
   private constructor(target: string, fateOf: (path: string, body: string) => Fate) {

@@ -11,6 +11,7 @@ import type { Actors } from '../../../src/actors/index.js';
 import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import type { Disgover } from '../../../src/index.js';
 import { chooser } from '../../support/choose.js';
+import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
 import { onRequest, onUpgrade } from './actor.js';
 import { connectTo, converse } from './client.js';
 import { type Conversation, conversationOf, type Turn } from './conversation.js';
@@ -51,6 +52,7 @@ class Stage {
   readonly #package: Package;
   readonly #onServed: () => void;
   readonly #scenes = new Map<string, Scene>();
+  readonly #runtime = new StallFreeRuntime();
 
   constructor(given: Package, onServed: () => void) {
     this.#onServed = onServed;
@@ -60,7 +62,13 @@ class Stage {
   async startHost({ attaches = true, maxActors = 100_000 }): Promise<Host> {
     const { Disgover, actors, tcp } = this.#package;
     const seeds = [...this.hosts].slice(0, 2).map(({ node }) => node.contact);
-    const node = await Disgover.start({ transport: tcp(), seeds, replicas: 3, expect: 1 });
+    const node = await Disgover.start({
+      transport: tcp(),
+      seeds,
+      replicas: 3,
+      expect: 1,
+      runtime: this.#runtime,
+    });
     const server = createServer({ keepAliveTimeout: HANG_MS });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -8,6 +8,8 @@ import { expect } from 'chai';
 import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { type ActorHost, ActorHosts, connectTo, post } from '../../support/actor-hosts.js';
 import { pair, pem } from '../../support/certificates.js';
+import { freePort } from '../../support/free-port.js';
+import { SteadyRuntime } from '../../support/steady-runtime.js';
 import { until } from '../../support/until.js';
 
 describe('actors over HTTP', () => {
@@ -17,7 +19,10 @@ describe('actors over HTTP', () => {
   });
   afterEach(() => hosts.close());
 
-  /** A host counts as fresh for only half a second after a response, which a busy machine could miss. */
+  /**
+   * A host counts as fresh for only half a second after a response, which a busy machine could miss.
+   * The host needs a `SteadyRuntime`, whose timers go on without the clock.
+   */
   function stopClock({ node: { runtime } }: ActorHost): void {
     const now = runtime.now();
     runtime.now = () => now;
@@ -102,14 +107,13 @@ describe('actors over HTTP', () => {
     });
 
     it('waits for the next owner if the present one refuses connections', async () => {
-      const [owner, front] = await hosts.ownerAndFront();
-      owner.server.close();
+      const [owner, front] = await hosts.ownerAndFront({ url: `http://127.0.0.1:${await freePort()}` });
       setTimeout(owner.rooms.drain, 200);
       expect(await post(front, '/a')).to.deep.equal({ status: 200, host: '1', text: 'hello' });
     });
 
     it('reaches the owner, once, if the replica names a host that serves only other actors', async () => {
-      const [owner, front] = await hosts.ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront({}, { node: { runtime: new SteadyRuntime() } });
       const other = await hosts.start();
       await other.rooms.locate('b');
       const stale = await other.node.find({ name: 'room/b' });
@@ -127,7 +131,7 @@ describe('actors over HTTP', () => {
     });
 
     it('is forwarded without a PING to a host that has just served another actor', async () => {
-      const [owner, front] = await hosts.ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront({}, { node: { runtime: new SteadyRuntime() } });
       await owner.rooms.locate('b');
       stopClock(front);
       await post(front, '/a');

@@ -6,12 +6,19 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { actors } from '../../../src/actors/index.js';
 import { Disgover } from '../../../src/index.js';
 import { ws } from '../../../transports/ws/index.js';
+import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
+
+const runtime = new StallFreeRuntime();
 
 async function startHost(label: string, seed?: Disgover) {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const node = await Disgover.start({ transport: ws({ server }), ...(seed && { seeds: [seed.contact] }) });
+  const node = await Disgover.start({
+    runtime,
+    transport: ws({ server }),
+    ...(seed && { seeds: [seed.contact] }),
+  });
   const rooms = actors(node, { prefix: 'room/', url, activate: () => label });
   rooms.attach(server, () => 'lobby');
   server.on('request', (request, response) => response.end(rooms.actorOf(request)));
@@ -50,13 +57,13 @@ describe('a node on a server with other WebSockets', () => {
       const server = createServer();
       await once(server.listen(0, '127.0.0.1'), 'listening');
       const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-      const peer = await Disgover.start({ transport: ws(), expect: 1 });
+      const peer = await Disgover.start({ runtime, transport: ws(), expect: 1 });
       const rooms = actors(peer, { prefix: 'room/', url, activate: () => ({}) });
       const seen = new Set<string | undefined>();
       let node!: Disgover;
       let detach = () => {};
       const steps = {
-        node: async () => (node = await Disgover.start({ transport: ws({ server }) })),
+        node: async () => (node = await Disgover.start({ runtime, transport: ws({ server }) })),
         sockets: () =>
           new WebSocketServer({ server }).on('connection', (socket, request) => {
             seen.add(request.url);

@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { expect } from 'chai';
-import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
 import { ActorHosts, join } from '../../support/actor-hosts.js';
+import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
 import { until } from '../../support/until.js';
 
 const LEASE_MS = 60_000;
 
 /** To a process, a pause is a jump of both clocks. */
-class JumpingRuntime extends SystemRuntime {
+class JumpingRuntime extends StallFreeRuntime {
   jumpMs = 0;
 
   override now(): number {

@@ -24,7 +24,11 @@ describe('a full etcd', () => {
       return store;
     };
     const open = async () => {
-      const log = await ControlLog.open(connect(), { node: idOf('a'), onFault: () => {} });
+      const store = connect();
+      // A stall must not end the leader's lease of 3 s, because a full etcd grants no other.
+      const lease = store.lease.bind(store);
+      store.lease = () => lease(20_000);
+      const log = await ControlLog.open(store, { node: idOf('a'), onFault: () => {} });
       ends.push(() => log.close());
       return log;
     };

@@ -12,6 +12,7 @@ import type { EtcdOptions } from '../../../src/control/backends/etcd-options.js'
 import { EtcdServers } from '../../support/etcd-servers.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { needs } from '../../support/needs.js';
+import { SteadyRuntime } from '../../support/steady-runtime.js';
 import { until } from '../../support/until.js';
 import { put, Reader } from './reader.js';
 
@@ -164,7 +165,10 @@ describe('access to etcd', () => {
         expect(await lease.renew()).to.equal(true);
         await lease.end();
         await reader.until((changes) => changes.at(-1)?.deletes[0] === 'b');
-        expect(await store.status()).to.deep.equal({ servers: 1, up: 1 });
+        // In real time, a server that stalls for a second counts as down.
+        const patient = open({ ...access, ...user, runtime: new SteadyRuntime(0.05) });
+        await patient.read('');
+        expect(await patient.status()).to.deep.equal({ servers: 1, up: 1 });
       });
 
       it('names a missing user, a wrong password, a missing permission and a common name', async () => {

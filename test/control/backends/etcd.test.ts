@@ -1,13 +1,22 @@
 // @slow
 
 import { expect } from 'chai';
+import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
 import { etcd } from '../../../src/control/backends/etcd.js';
 import { EtcdServers } from '../../support/etcd-servers.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { type Fate, LossyProxy } from '../../support/lossy-proxy.js';
 import { needs } from '../../support/needs.js';
+import { SteadyRuntime } from '../../support/steady-runtime.js';
 import { until } from '../../support/until.js';
 import { put, Reader } from './reader.js';
+
+/** A store asks the next server as soon as usual, but gives up after 30 s. A stall and an election can outlast 3 s. */
+class SlowClock extends SystemRuntime {
+  override now(): number {
+    return super.now() / 10;
+  }
+}
 
 async function succeeds(endpoint: string, path: string, body: object): Promise<boolean> {
   try {
@@ -40,7 +49,8 @@ describe('etcd', () => {
   context('with three servers', () => {
     let servers: EtcdServers;
     let prefixes = 0;
-    const open = (endpoints = servers.endpoints, prefix = `p${++prefixes}`) => etcd({ endpoints, prefix });
+    const open = (endpoints = servers.endpoints, prefix = `p${++prefixes}`) =>
+      etcd({ endpoints, prefix, runtime: new SlowClock() });
 
     before(async function () {
       needs(this, 'etcd');
@@ -147,15 +157,18 @@ describe('etcd', () => {
     });
 
     it('reports a lost majority, and how many servers are up', async () => {
-      const backend = open();
+      const options = { endpoints: servers.endpoints, prefix: 'minority' };
+      const backend = etcd(options);
+      // In real time, a server that stalls for a second counts as down.
+      const patient = etcd({ ...options, runtime: new SteadyRuntime(0.05) });
       await Promise.all([servers.kill(0), servers.kill(1)]);
       await expectCode(backend.read(''), 'ERR_CONTROL_UNAVAILABLE');
       await expectCode(backend.commit(put('1')), 'ERR_CONTROL_UNAVAILABLE');
-      expect(await backend.status()).to.deep.equal({ servers: 3, up: 1 });
+      expect(await patient.status()).to.deep.equal({ servers: 3, up: 1 });
       for (const server of [0, 1]) servers.restart(server);
       await allServe();
       expect((await backend.read('')).entries).to.deep.equal([]);
-      await backend.close();
+      await Promise.all([backend.close(), patient.close()]);
     });
   });
 });

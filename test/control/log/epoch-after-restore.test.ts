@@ -13,21 +13,11 @@ describe('a log whose store was restored from a backup', () => {
     const servers = await EtcdServers.start(1);
     const backend = etcd({ endpoints: servers.endpoints });
     const log = await ControlLog.open(backend, { node: idOf('a') });
-    const untilChanged = (isSo: () => boolean) =>
-      new Promise<void>((resolve) => {
-        const look = () => {
-          if (!isSo()) return;
-          remove();
-          resolve();
-        };
-        const remove = log.onChange(look);
-        look();
-      });
     const join = (name: string) => log.append(() => ({ type: 'join', node: idOf(name), roles: [] }));
     const members = () => [...log.decided.members.values()].map(({ node }) => node);
 
     await log.found();
-    await untilChanged(() => log.isLeader);
+    await until(() => log.isLeader);
     await join('kept');
     await servers.kill(0);
     const restore = servers.backUp(0);
@@ -44,9 +34,9 @@ describe('a log whose store was restored from a backup', () => {
     await servers.kill(0);
     restore();
     servers.restart(0);
-    await untilChanged(() => log.epoch === 2);
+    await until(() => log.epoch === 2);
     expect(members()).to.deep.equal([idOf('kept')]);
-    await untilChanged(() => log.isLeader);
+    await until(() => log.isLeader);
     await join('new');
     expect(members()).to.deep.equal([idOf('kept'), idOf('new')]);
     await log.close();

@@ -168,7 +168,7 @@ describe('two nodes with keys', () => {
     it(`sign again after one has restarted, without a refusal: ${dialler} dials`, async () => {
       const nodes = new SimulatedGroup(7);
       await nodes.run(async () => {
-        const identity = Identity.generate();
+        const identity = new Identity(nodes.runtime.randomBytes(32));
         const a = await startCounted(nodes, 'a', []);
         const b = await startCounted(nodes, 'b', ['a'], { identity });
         await nodes.runtime.sleep(1_000);

@@ -8,9 +8,10 @@ import { vectorClock } from '../../../arbiters/vector-clock.js';
 import type { ArbiterFunction } from '../../../src/base/contracts/arbiter.js';
 import type { Contact } from '../../../src/base/contracts/contact.js';
 import { canonicalText, compareText, withSets } from '../../../src/plugin.js';
-import { assertArbiter, checkArbiter } from '../../../src/testing/arbiter-kit/check-arbiter.js';
+import { assertArbiter } from '../../../src/testing/arbiter-kit/check-arbiter.js';
 import { expectThrowsCode } from '../../support/expect-code.js';
 import { sized } from '../../support/size.js';
+import { checkArbiter } from '../../support/untimed-arbiter-check.js';
 import { counters, planted } from './planted.js';
 import { type Case, lawfulMerges, subtle } from './subtle.js';
 
@@ -73,7 +74,7 @@ describe('checkArbiter', () => {
 
   for (const [name, [arbiter, samples]] of Object.entries(subtle)) {
     it(`catches with its defaults and ordinary samples: ${name} @slow`, () => {
-      const { ok, broken, text } = checkArbiter(arbiter, { samples, timeMs: 600_000 });
+      const { ok, broken, text } = checkArbiter(arbiter, { samples });
       expect(ok, text).to.equal(false);
       expect(broken[0]?.law, text).to.be.oneOf(['commutative', 'associative', 'monotone', 'idempotent']);
     });
@@ -81,7 +82,7 @@ describe('checkArbiter', () => {
 
   for (const [name, [arbiter, samples]] of Object.entries(lawfulMerges)) {
     it(`passes ${name} @slow`, () => {
-      const { ok, text } = checkArbiter(arbiter, { samples, strict: true, timeMs: 600_000 });
+      const { ok, text } = checkArbiter(arbiter, { samples, strict: true });
       expect(ok, text).to.equal(true);
     });
   }
