@@ -4,14 +4,19 @@ import { startAgent } from '../../src/agent/index.js';
 import { idOf } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { freePort } from '../support/free-port.js';
+import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const http = { host: '127.0.0.1', port: 0 };
 const listening = () => tcp({ host: '127.0.0.1', port: 0 });
 
 describe('agent', () => {
   it('finds by HTTP a contact that was registered by HTTP at another agent', async () => {
-    const first = await startAgent({ node: { transport: listening() }, http });
-    const second = await startAgent({ node: { transport: listening(), seeds: [first.node.contact] }, http });
+    const runtime = new StallFreeRuntime();
+    const first = await startAgent({ node: { transport: listening(), runtime }, http });
+    const second = await startAgent({
+      node: { transport: listening(), seeds: [first.node.contact], runtime },
+      http,
+    });
     try {
       const id = idOf('printer');
       const put = await fetch(`${first.http}/v1/contacts/${encodeURIComponent(id)}`, {

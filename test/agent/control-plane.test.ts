@@ -145,7 +145,7 @@ describe('agents with a control plane', () => {
     const { leader } = await startLeader();
     const client = clientOf(await start(leader));
     await until(async () => (await client.control()).leader === leader.node.id);
-    for (const call of [client.log(), client.approve(leader.node.id)])
-      expect((await expectCode(call, 'ERR_NOT_CONTROLLER')).message).to.contain(leader.node.id);
+    for (const call of [() => client.log(), () => client.approve(leader.node.id)])
+      expect((await expectCode(call(), 'ERR_NOT_CONTROLLER')).message).to.contain(leader.node.id);
   });
 });

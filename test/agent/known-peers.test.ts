@@ -1,13 +1,16 @@
 import { expect } from 'chai';
+import { tcp } from '../../transports/tcp/index.js';
 import { AgentMachines } from '../support/agent-machines.js';
 import { startBeside } from '../support/agents.js';
 import { withDataFolder } from '../support/data-folder.js';
+import { freePort } from '../support/free-port.js';
 import { until } from '../support/until.js';
 
 describe('an agent that starts again', () => {
   it('finds its cluster although its seeds are gone', () =>
     withDataFolder(async (dataDir) => {
-      const seed = await startBeside(undefined);
+      const transport = tcp({ host: '127.0.0.1', port: await freePort() });
+      const seed = await startBeside(undefined, { node: { transport } });
       const other = await startBeside(seed);
       const before = await startBeside(seed, { dataDir });
       await until(() => before.cluster.members().length === 3);

@@ -7,7 +7,9 @@ import { type Agent, startAgent } from '../../src/agent/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { serverTls } from '../support/certificates.js';
 import { expectThrowsCode } from '../support/expect-code.js';
+import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
+const runtime = new StallFreeRuntime();
 const http = { host: '127.0.0.1', port: 0 };
 
 describe('an agent that reloads', () => {
@@ -16,7 +18,7 @@ describe('an agent that reloads', () => {
 
   const start = async (secret: Uint8Array) => {
     const transport = tcp({ host: '127.0.0.1', port: 0 });
-    const agent = await startAgent({ node: { transport, secret, expect: 1 }, http });
+    const agent = await startAgent({ node: { transport, secret, expect: 1, runtime }, http });
     agents.push(agent);
     return agent;
   };
@@ -40,10 +42,13 @@ describe('an agent that reloads', () => {
   });
 
   it('keeps its certificates if the new options name no transport', async () => {
-    const agent = await startAgent({ node: { transport: tcp({ tls: serverTls }), expect: 1 }, http });
+    const agent = await startAgent({
+      node: { transport: tcp({ tls: serverTls }), expect: 1, runtime },
+      http,
+    });
     agents.push(agent);
     agent.reload({ node: {} as never, http });
-    const node = { transport: tcp({ tls: serverTls }), seeds: [agent.node.contact] };
+    const node = { transport: tcp({ tls: serverTls }), seeds: [agent.node.contact], runtime };
     agents.push(await startAgent({ node, http }));
     expect(agents[1]?.node.state).to.equal('joined');
   });

@@ -21,6 +21,7 @@ import { expectCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
 import { namesAt } from '../support/listed-names.js';
 import { sample } from '../support/manual.js';
+import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 import { until } from '../support/until.js';
 
 const TLS = sample('tls-config');
@@ -63,7 +64,8 @@ class Host {
   async restart(): Promise<Agent> {
     await this.agent?.close();
     this.agent = undefined;
-    this.agent = await startAgent((await this.read()).options);
+    const { options } = await this.read();
+    this.agent = await startAgent({ ...options, node: { ...options.node, runtime: new StallFreeRuntime() } });
     return this.agent;
   }
 
@@ -97,7 +99,7 @@ describe('the guide to securing a cluster', () => {
 
   /** Whether a new node opens a session with the agent. */
   async function isAccepted({ node: { contact } }: Agent, options: DisgoverOptions): Promise<boolean> {
-    const node = await Disgover.start({ ...options, seeds: [contact] });
+    const node = await Disgover.start({ ...options, seeds: [contact], runtime: new StallFreeRuntime() });
     const { state } = node;
     await node.close();
     return state === 'joined';

@@ -6,6 +6,7 @@ import { AgentClient, type Fetch } from '../../src/client/index.js';
 import { withServer } from '../agent/registry/servers.js';
 import { startBeside } from '../support/agents.js';
 import { expectCode } from '../support/expect-code.js';
+import { freePort } from '../support/free-port.js';
 import { until } from '../support/until.js';
 
 const name = 'cart';
@@ -24,7 +25,9 @@ describe('a registration of AgentClient', () => {
 
   beforeEach(async () => {
     const agent = await startBeside(undefined);
-    agents = [agent, await startBeside(agent)];
+    // One test calls this agent after it has closed.
+    const http = { host: '127.0.0.1', port: await freePort() };
+    agents = [agent, await startBeside(agent, { http })];
     first = new AgentClient({ url: agents[0].http });
     second = new AgentClient({ url: agents[1].http });
   });

@@ -2,6 +2,7 @@
 
 import { type Agent, type AgentOptions, startAgent } from '../../src/agent/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { StallFreeRuntime } from './stall-free-runtime.js';
 
 type Given = Partial<Omit<AgentOptions, 'node'>> & { readonly node?: Partial<AgentOptions['node']> };
 
@@ -25,5 +26,9 @@ export function startBeside(other: Agent | undefined, { node, ...options }: Give
   const seeds = other === undefined ? [] : [other.node.contact];
   const transport = tcp({ host: '127.0.0.1', port: 0 });
   const http = { host: '127.0.0.1', port: 0 };
-  return startAgent({ http, ...options, node: { transport, seeds, ...node } });
+  return startAgent({
+    http,
+    ...options,
+    node: { transport, seeds, runtime: new StallFreeRuntime(), ...node },
+  });
 }

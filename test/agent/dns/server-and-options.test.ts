@@ -47,7 +47,8 @@ describe('the DNS server', () => {
     const port = await freePort();
     const { agent } = await start({ port, alsoAt: [{ host: '::1', port }] });
     for (const server of [`${host}:${port}`, `[::1]:${port}`]) {
-      const resolver = new Resolver();
+      // A query that is repeated after a timeout would be counted twice.
+      const resolver = new Resolver({ timeout: 60_000 });
       resolver.setServers([server]);
       expect(await resolver.resolve4('north.node.disgover')).to.deep.equal([host]);
       expect(await resolver.resolve4('nobody.disgover').catch(({ code }) => code)).to.equal('ENOTFOUND');

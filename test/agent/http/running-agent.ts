@@ -3,6 +3,7 @@
 import { connect } from 'node:net';
 import { type Agent, type AgentOptions, startAgent } from '../../../src/agent/index.js';
 import { tcp } from '../../../transports/tcp/index.js';
+import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
 import { until } from '../../support/until.js';
 
 export interface Reply {
@@ -21,7 +22,7 @@ export function start(options: Given = {}): Promise<Agent> {
   const { node, http, ...others } = options;
   return startAgent({
     ...others,
-    node: { transport: tcp({ host: '127.0.0.1', port: 0 }), ...node },
+    node: { transport: tcp({ host: '127.0.0.1', port: 0 }), runtime: new StallFreeRuntime(), ...node },
     http: { host: '127.0.0.1', port: 0, ...http },
   });
 }

@@ -4,6 +4,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { expect } from 'chai';
 import { built, Command, endAll } from '../../support/command.js';
+import { freePort } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
 import { ask } from '../http/running-agent.js';
 
@@ -15,7 +16,8 @@ interface Started {
 
 async function start(seeds: readonly string[]): Promise<Started> {
   const args = ['--json', '--http', '127.0.0.1:0', ...seeds.flatMap((seed) => ['--seed', seed])];
-  const command = new Command(['agent', ...args]);
+  // The others keep dialling the port of a killed agent.
+  const command = new Command(['agent', '--listen', `127.0.0.1:${await freePort()}`, ...args]);
   return { command, ...JSON.parse(await command.line()) };
 }
 

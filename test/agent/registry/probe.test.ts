@@ -10,6 +10,7 @@ import type { Check } from '../../../src/agent/registry/check.js';
 import { type ProbeOptions, probe } from '../../../src/agent/registry/probe.js';
 import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
 import { pair } from '../../support/certificates.js';
+import { freePort } from '../../support/free-port.js';
 import { withServer } from './servers.js';
 
 const here = '127.0.0.1';
@@ -45,11 +46,10 @@ function handTimer() {
 
 describe('the probe of a TCP check', () => {
   it('passes at an open port, and fails at a closed one', async () => {
-    const port = await withServer(createTcpServer(), async (open) => {
+    await withServer(createTcpServer(), async (open) => {
       expect(await outcome({ tcp: `${here}:${open}` })).to.equal('passing');
-      return open;
     });
-    expect(await outcome({ tcp: `${here}:${port}` })).to.equal('critical ECONNREFUSED');
+    expect(await outcome({ tcp: `${here}:${await freePort()}` })).to.equal('critical ECONNREFUSED');
   });
 
   it('connects only to the allowed addresses of a name, as it resolves at each probe', () =>

@@ -8,10 +8,10 @@ import { expect } from 'chai';
 import { type Agent, startAgentOn } from '../../../src/agent/agent.js';
 import { serveHttp } from '../../../src/agent/http/server.js';
 import { FileStore } from '../../../src/agent/store/file-store.js';
-import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
 import { type Contact, idOf } from '../../../src/index.js';
 import { Hub, memory } from '../../../transports/memory/index.js';
 import { withDataFolder } from '../../support/data-folder.js';
+import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
 import { until } from '../../support/until.js';
 
 type Entry = Pick<Contact, 'id' | 'service' | 'data'>;
@@ -25,7 +25,7 @@ const ofSouth: readonly string[] = ['moved', 'of-south'].map(idOf);
 const ofNorth = killed.listed.filter(({ id }) => !ofSouth.includes(id));
 
 /** Its clock stands still at a time after the kill. */
-class RuntimeAfterKill extends SystemRuntime {
+class RuntimeAfterKill extends StallFreeRuntime {
   seconds = 0;
 
   override wallClock(): number {
