@@ -38,7 +38,8 @@ class Shell {
   constructor(command: string, cwd: string) {
     this.#process = spawn(terminal, ['-qec', command, '/dev/null'], {
       cwd,
-      env: { ...process.env, TERM: 'dumb', HOME: cwd },
+      // At its hang-up, bash would save its history in the folder while that is being removed.
+      env: { ...process.env, TERM: 'dumb', HOME: cwd, HISTFILE: '' },
       stdio: ['pipe', 'pipe', 'ignore'],
       // Only ends a shell that hangs.
       timeout: 170_000,

@@ -6,12 +6,22 @@ import type { Control, Decision, Member } from '../../src/client/index.js';
 import { built, Command, type Ended } from '../support/command.js';
 import { withDataFolder } from '../support/data-folder.js';
 import { EtcdServers } from '../support/etcd-servers.js';
+import { freePort } from '../support/free-port.js';
 import { needs } from '../support/needs.js';
 import { endAll, type Running, runQuickly, startProcess, startQuickly } from '../support/quick-command.js';
 import { until } from '../support/until.js';
 
-const agentWith = (...args: readonly string[]) => [
-  ...['agent', '--listen', 'tcp://127.0.0.1:0', '--http', '127.0.0.1:0', '--json', '--log-level', 'error'],
+const agentAt = (port: number, ...args: readonly string[]) => [
+  ...[
+    'agent',
+    '--listen',
+    `tcp://127.0.0.1:${port}`,
+    '--http',
+    '127.0.0.1:0',
+    '--json',
+    '--log-level',
+    'error',
+  ],
   ...args,
 ];
 
@@ -43,7 +53,7 @@ class Agent {
   }
 
   static start(...args: readonly string[]): Promise<Agent> {
-    return Agent.of(startQuickly(...agentWith(...args)));
+    return Agent.of(startQuickly(...agentAt(0, ...args)));
   }
 
   /** Runs a command that asks this agent. */
@@ -141,7 +151,8 @@ describe('disgover with a control plane', () => {
   it('fails over to another controller of the same file when the leader is killed', () =>
     withDataFolder(async (folder) => {
       const control = ['--control', `sqlite:${folder}.db`];
-      const killed = startProcess(...agentWith(...control, '--data', `${folder}1`));
+      // The second agent keeps dialling this seed, so no node of another test may get its port.
+      const killed = startProcess(...agentAt(await freePort(), ...control, '--data', `${folder}1`));
       const first = await Agent.of(killed);
       await first.leads();
       const second = await Agent.start(...control, '--seed', first.seed);

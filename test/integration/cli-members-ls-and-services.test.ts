@@ -97,6 +97,8 @@ describe('disgover in a cluster', () => {
       const leaving = await startThree(startNode);
       const watch = new Command(['members', '--watch', ...seed]);
       await watch.line(/^time +state +address +roles +tags +id$/);
+      // The first list may lack this member, whose row would then be marked as new.
+      await watch.line(new RegExp(`${leaving.address} `));
       leaving.signal('SIGTERM');
       const row = await watch.line(/ left /);
       expect(row)

@@ -39,6 +39,15 @@ function isAlive(pid: number): boolean {
   }
 }
 
+/** The demo kills one of its agents itself, and may do so at any moment. */
+function killUnlessGone(pid: number): void {
+  try {
+    process.kill(pid, 'SIGKILL');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+  }
+}
+
 /** The process ids of the next hosts or agents that start. */
 async function nextPids(demo: Command, count: number): Promise<number[]> {
   const pids = [];
@@ -91,7 +100,7 @@ describe('disgover demo', () => {
     others.push(...(await nextPids(demo, 2)));
     await demo.line(/✓ lima +registers +db\.example/);
     // The remaining steps fail with less work if no agent answers their retries.
-    for (const pid of others.filter(isAlive)) process.kill(pid, 'SIGKILL');
+    for (const pid of others) killUnlessGone(pid);
     const { code, stdout, stderr } = await demo.ended;
     expect(code).to.equal(1);
     expect(stdout).to.match(/✗ oslo +registers +shop\.example +the process of oslo has exited\n/);

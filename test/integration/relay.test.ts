@@ -31,6 +31,8 @@ describe('an entity at a node over TCP that does not listen', () => {
     const nodes = await startMany(6);
     const browser = await start(false, nodes[0]);
     const other = await start(false, nodes[5]);
+    // A relay that it meets only after the registration would change the contact.
+    await until(() => browser.snapshot().nodes.length >= 4);
     const registered = await browser.register({ id, data: 'here' });
     for (const node of [...nodes, browser, other]) {
       expect(await node.find(id)).to.deep.equal(registered);

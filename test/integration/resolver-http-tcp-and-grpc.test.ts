@@ -20,7 +20,6 @@ import { expect } from 'chai';
 import got from 'got';
 import { Agent, FormData, request, fetch as undiciFetch } from 'undici';
 import type { Agent as DisgoverAgent } from '../../src/agent/index.js';
-import { SystemRuntime } from '../../src/base/runtime/system-runtime.js';
 import { AgentClient } from '../../src/client/index.js';
 import { type Resolver, resolver } from '../../src/resolve/index.js';
 import { startBeside } from '../support/agents.js';
@@ -29,6 +28,7 @@ import { expectCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
 import { sample } from '../support/manual.js';
 import { linesOf } from '../support/programs.js';
+import { SteadyRuntime } from '../support/steady-runtime.js';
 import { until } from '../support/until.js';
 
 const host = '127.0.0.1';
@@ -42,7 +42,7 @@ const stoppedClock = {
 };
 
 /** The first call of a name goes to the endpoint in the middle of the weights. */
-const withoutChance = Object.assign(new SystemRuntime(), {
+const withoutChance = Object.assign(new SteadyRuntime(), {
   randomBytes: (count: number) => new Uint8Array(count).fill(128),
 });
 
@@ -73,10 +73,10 @@ describe('the resolver', () => {
   const register = (name: string, data: object) =>
     agent.cluster.services.register(name, { id: Uint8Array.of(++instances), data: { host, ...data } });
 
-  async function listen(server: Server): Promise<number> {
+  async function listen(server: Server, port = 0): Promise<number> {
     server.on('connection', (socket: Socket) => ends.push(() => socket.destroy()));
     ends.push(() => server.close());
-    await once(server.listen(0, host), 'listening');
+    await once(server.listen(port, host), 'listening');
     return (server.address() as AddressInfo).port;
   }
 
@@ -165,6 +165,7 @@ describe('the resolver', () => {
     });
 
     it('keeps a key at its instance when that closes a kept connection', async () => {
+      names = resolver(agent.cluster, { runtime: stoppedClock });
       const [used, expired] = [new Set<Socket>(), new Set<Socket>()];
       for (const label of 'ab') {
         const server = createServer(({ socket }, response) => {
@@ -329,7 +330,8 @@ describe('the resolver', () => {
       names = resolver(source === 'a cluster' ? agent.cluster : client, { runtime: stoppedClock });
       const start = async () => {
         const server = createServer((_, response) => response.end('a'));
-        return { server, contact: await register('web', { port: await listen(server) }) };
+        // The resolver still calls a killed instance, so no other test may get its port.
+        return { server, contact: await register('web', { port: await listen(server, await freePort()) }) };
       };
       const running = [await start(), await start(), await start()];
       const load = () => Promise.all(Array.from({ length: 12 }, () => get('http://web/')));
@@ -465,6 +467,12 @@ describe('the resolver', () => {
     await put('sick-1', { service: 'sick', check });
     await put('ill', { check });
     await register('lost', { url: '/path' });
+    // The resolver gives an agent only a second to explain, and a stall can take longer.
+    const [services, find] = [client.services.bind(client), client.find.bind(client)];
+    Object.assign(client, {
+      services: (call: object) => services({ ...call, timeoutMs: 10_000 }),
+      find: (id: { name: string }, call: object) => find(id, { ...call, timeoutMs: 10_000 }),
+    });
     const why = (directory: Parameters<typeof resolver>[0], name: string) => {
       const { fetch, close } = resolver(directory);
       return fetch(`http://${name}/`)
@@ -795,7 +803,8 @@ describe('the resolver', () => {
 
     it('keeps the last list while a restarted agent does not know its cluster, and adds its new instances', async () => {
       let now = 0;
-      const first = await startBeside(agent);
+      const http = { host, port: await freePort() };
+      const first = await startBeside(agent, { http });
       await register('web', { port: 80 });
       await until(() => first.cluster.size === 1);
       names = resolver(new AgentClient({ url: first.http }), {
@@ -803,7 +812,6 @@ describe('the resolver', () => {
       });
       expect(await names.endpoints('web')).to.have.length(1);
       await first.close();
-      const http = { host, port: Number(new URL(first.http).port) };
       const second = await startBeside(undefined, {
         http,
         node: { seeds: [`tcp://${host}:${await freePort()}`] },

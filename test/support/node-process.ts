@@ -8,10 +8,12 @@ import { type Contact, Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
 import { bundled } from './bundled.js';
+import { freePort } from './free-port.js';
 import { plainArbiters } from './plain-arbiters.js';
 
 interface Settings {
   readonly type?: 'tcp' | 'ws';
+  /** By default one that no other test takes after a kill, when peers still dial it or the node restarts. */
   readonly port?: number;
   readonly arbiter?: keyof typeof plainArbiters;
 }
@@ -61,7 +63,8 @@ export class NodeProcess {
         env: { ...process.env, NODE_V8_COVERAGE: '' },
       }),
     );
-    node.#contact = (await node.#ask(['start', { ...settings, seeds }])) as Contact;
+    const port = settings.port || (await freePort());
+    node.#contact = (await node.#ask(['start', { ...settings, port, seeds }])) as Contact;
     return node;
   }
 
