@@ -35,7 +35,10 @@ export class JobProcesses {
     this.#known = new Set(found);
   }
 
-  /** Signals each group once, which also reaches a child that is being forked. Returns whether any process has got it. */
+  /**
+   * Signals each group once, which also reaches a child that is being forked. Returns whether any process has got it.
+   * Parents come first, because a shell that outlives its step would start the next one.
+   */
   signal(signal: NodeJS.Signals | 0): boolean {
     const all = this.#list();
     const groups = all.length === 0 ? [this.#leader] : this.#membersAmong(all).map(({ group }) => group);
@@ -66,8 +69,17 @@ export class JobProcesses {
     const keys = [...members.values()].map(keyOf);
     for (const key of keys) if (!this.#known.has(key)) this.#onFound?.(key);
     this.#known = new Set(keys);
-    return [...members.values()].filter(({ isZombie }) => !isZombie);
+    return parentsFirst(members).filter(({ isZombie }) => !isZombie);
   }
+}
+
+function parentsFirst(members: ReadonlyMap<number, ProcessEntry>): ProcessEntry[] {
+  const depthOf = ({ parent }: ProcessEntry): number => {
+    let depth = 0;
+    for (let at = members.get(parent); at && depth < members.size; at = members.get(at.parent)) depth++;
+    return depth;
+  };
+  return [...members.values()].sort((a, b) => depthOf(a) - depthOf(b));
 }
 
 function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean {
