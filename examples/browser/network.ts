@@ -45,13 +45,13 @@ const nodes = [
 const host = await Disgover.start({ transport: tcp(), seeds });
 await host.register({ id: idOf('greeter'), data: { greeting: 'hello from a node that speaks TCP alone' } });
 
+process.once('SIGINT', async () => {
+  await Promise.all([...nodes, host].map((node) => node.close()));
+  await pages.close();
+});
+
 const info = [first.contact.transport].flat().find((info) => info?.type === 'ws');
 seed = `ws://${info?.host}:${info?.port}`;
 console.log('seed: ', seed);
 console.log('page: ', local);
 console.log('plain:', `${local.slice(0, -1)}${path}plain.html?seed=${seed}`);
-
-process.once('SIGINT', async () => {
-  await Promise.all([...nodes, host].map((node) => node.close()));
-  await pages.close();
-});

@@ -17,10 +17,11 @@ const { port } = server.address() as AddressInfo;
 const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), seeds: process.argv.slice(2) });
 const { services } = await joinCluster(node);
 const worker = await services.register('worker', { data: { url: `http://127.0.0.1:${port}` } });
-const [address] = [worker.transport].flat();
-console.log(`worker ${process.pid} at tcp://${address?.host}:${address?.port}`);
 
 process.once('SIGTERM', async () => {
   await node.close(); // notifies the other members
   server.close();
 });
+
+const [address] = [worker.transport].flat();
+console.log(`worker ${process.pid} at tcp://${address?.host}:${address?.port}`);
