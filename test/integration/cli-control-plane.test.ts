@@ -12,16 +12,8 @@ import { endAll, type Running, runQuickly, startProcess, startQuickly } from '..
 import { until } from '../support/until.js';
 
 const agentAt = (port: number, ...args: readonly string[]) => [
-  ...[
-    'agent',
-    '--listen',
-    `tcp://127.0.0.1:${port}`,
-    '--http',
-    '127.0.0.1:0',
-    '--json',
-    '--log-level',
-    'error',
-  ],
+  ...['agent', '--listen', `tcp://127.0.0.1:${port}`, '--http', '127.0.0.1:0'],
+  ...['--json', '--log-level', 'error'],
   ...args,
 ];
 

@@ -10,6 +10,8 @@ import { type ActorEvents, type ActorsOptions, actors, type Destination } from '
 import { LOCAL_VIEW, localViewOf } from '../../src/base/local-view.js';
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { freePort } from './free-port.js';
+import { StallFreeRuntime } from './stall-free-runtime.js';
 
 export interface HostOptions extends Partial<ActorsOptions<number>> {
   readonly node?: Partial<DisgoverOptions>;
@@ -44,14 +46,15 @@ export class ActorHosts {
     const number = this.#started.length;
     const seeds = this.#started.map(({ node }) => node.contact);
     const node = await Disgover.start({
-      transport: tcp(),
+      transport: tcp({ port: await freePort() }),
+      runtime: new StallFreeRuntime(),
       seeds,
       replicas: 3,
       ...(number === 0 && { expect: 1 }),
       ...more,
     });
     this.#started.push({ node, server });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
+    await once(server.listen(await freePort(), '127.0.0.1'), 'listening');
     const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
     // A test may change what the actors believe the node to know.
     const view = localViewOf(node);

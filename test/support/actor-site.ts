@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import type { Actors } from '../../src/actors/index.js';
 import { Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { freePort } from './free-port.js';
 
 export interface Place {
   readonly node: Disgover;
@@ -37,12 +38,12 @@ export class ActorSite {
     for (let i = 0; i < count; i++) {
       const seeds = this.serving.map(({ node }) => node.contact);
       const node = await Disgover.start({
-        transport: tcp(),
+        transport: tcp({ port: await freePort() }),
         seeds,
         ...(seeds.length === 0 && { expect: 1 }),
       });
       const server = createServer();
-      await once(server.listen(0, '127.0.0.1'), 'listening');
+      await once(server.listen(await freePort(), '127.0.0.1'), 'listening');
       const place = { node, server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
       this.#all.push(place);
       this.serving.push({ ...place, rooms: await this.#application(place) });
