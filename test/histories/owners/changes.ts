@@ -1,12 +1,12 @@
-// What happens to the processes of a history: deploys, scaling, crashes, pauses and cuts. Each change runs beside
-// the next steps until it has ended.
+// What happens to the processes of a history: deploys, scaling, crashes, pauses and cuts. Most changes run beside
+// the next steps until they have ended.
 
 import { type Choose, some } from '../../support/choose.js';
 import { AT_ONCE_MS, claim, passivate, stopActor, termsOf } from './calls.js';
 import { type Absence, absencesOf, BUSY_MS, RELEASE_MS } from './facts.js';
-import { type Change, lateNames, names } from './history.js';
+import { type Change, K, lateNames, names } from './history.js';
 import { type Action, claimAll, findAt, slotsOf } from './operations.js';
-import { addressesOf, type Machine, type OwnerScene } from './scene.js';
+import { type Actor, addressesOf, type Machine, type OwnerScene } from './scene.js';
 
 const MAX_RUNNING = 44;
 /** Bounds the processor time of a history. */
@@ -325,6 +325,40 @@ export const changes: Record<Change, Action> = {
       await scene.runtime.sleep(0);
       end();
     });
+  },
+
+  /** One holder of a name is paused, and the others are killed. Their replacements must not grant the name to a rival. */
+  async 'last holder'(scene, choose) {
+    const { model, runtime, history } = scene;
+    // Earlier changes settle, and the reservations of earlier claims expire.
+    await scene.sleep(20_000);
+    const listeners = listenersOf(scene.undisturbed);
+    // In a larger group, the rival may never have known the holders.
+    if (!model.isQuiet() || listeners.length < history.replicas + 4 || listeners.length > K + 2) return;
+    const isHeldByOthers = ({ claim }: Actor) =>
+      model.nodesThatMustHold(claim).length === history.replicas && claim.lostHolders.size === 0;
+    const actor = choose(scene.actorsAt(listeners).filter(isHeldByOthers));
+    if (actor === undefined) return;
+    const { name } = actor.claim;
+    const holders = model.holdersOf(name) as Machine[];
+    if (!holders.every((one) => isAvailable(scene, one))) return;
+    const last = choose(holders);
+    const rival = choose(listeners.filter((one) => one !== actor.machine && !holders.includes(one)));
+    const [delayMs, forMs] = [choose([0, 20, 1_000, 4_000]), choose([7_000, 16_000])];
+    scene.note(last, `is paused for ${forMs} ms, and the other holders of ${name} are killed`);
+    const [end, resume] = [beginAbsence(scene, [last], 'pause'), scene.pause(last.address)];
+    for (const holder of holders) if (holder !== last) kill(scene, holder);
+    scene.renewSeeds();
+    await runtime.sleep(delayMs);
+    scene.call(rival, async () => {
+      const own = await claim(scene, rival, name, {});
+      if (own !== undefined && own.wonAt < Infinity && last.process.isPaused)
+        scene.fail('a rival wins while the last holder is paused', rival, scene.describe(own));
+    });
+    await runtime.sleep(forMs - delayMs);
+    resume();
+    await runtime.sleep(0);
+    end();
   },
 
   /** One host or a few are cut off. They claim names, too. */

@@ -21,6 +21,7 @@ const changes = {
   cut: 4,
   'cut in a claim': 1,
   split: 2,
+  'last holder': 2,
 };
 
 /** Faults in which the nodes see different things. Most need a quiet group, so a history has one, first or last. */

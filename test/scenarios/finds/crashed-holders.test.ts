@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { expectCode } from '../../support/expect-code.js';
 import { closestFirst, farthest, id } from '../../support/few-holders.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
@@ -37,6 +38,19 @@ describe('a find, after all holders but one have crashed,', () => {
             await group.runtime.sleep(30_000);
             expect(new Set(await findAtAll())).to.deep.equal(new Set([1]));
           }));
+
+  it('rejects as a traced lookup too', () =>
+    withReplicas(3, 1, async (group) => {
+      const [first, second, survivor] = closestFirst(group) as [string, string, string];
+      const [finder, host] = farthest(group);
+      await host.register({ id });
+      group.pause(survivor);
+      for (const name of [first, second]) group.kill(name);
+      const trace = async () => {
+        for await (const _ of finder.lookup(id, { timeoutMs: 20_000 }));
+      };
+      await expectCode(trace(), 'ERR_LOOKUP_TIMEOUT');
+    }));
 
   it('reports an unknown id as absent if the last holder responds, or has had time to repair', () =>
     withReplicas(3, 1, async (group) => {

@@ -1,0 +1,38 @@
+// When holders crash, other nodes take their places at once, but only a surviving holder can pass the copy on.
+//
+// Invariant: while holders may survive and none of them has responded, no find reports a miss and no ballot grants a free
+// id. The wait ends after times.silentNodeMs, when unresponsive nodes stop counting.
+
+import { closestOf } from '../../base/id/closest-list.js';
+import type { Key } from '../../base/id/key.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { LostNodes } from '../routing/lost-nodes.js';
+import { times } from '../times.js';
+
+export interface SurvivingHoldersDeps {
+  readonly options: { readonly replicas: number };
+  readonly routing: { readonly lostNodes: Pick<LostNodes, 'contactsLostSince'> };
+}
+
+/** What a search or a ballot has learned about the nodes near its key. */
+interface Responses {
+  readonly startedAt: number;
+  readonly responsive: readonly EncodedContact[];
+  /** The nodes that may be running, but may not have responded. */
+  readonly silent: readonly EncodedContact[];
+  /** The nodes that have turned out to have exited. */
+  readonly gone: readonly EncodedContact[];
+}
+
+/** Whether each of the key's holders has just crashed or has not responded, and one of them may still be running. */
+export function areSurvivorsSilent(
+  { options, routing }: SurvivingHoldersDeps,
+  key: Key,
+  { startedAt, responsive, silent, gone }: Responses,
+): boolean {
+  if (silent.length === 0) return false;
+  const crashed = [...routing.lostNodes.contactsLostSince(startedAt - times.silentNodeMs), ...gone];
+  const holders = closestOf(key, [...responsive, ...silent, ...crashed], options.replicas);
+  const isHolder = (node: EncodedContact) => holders.some(({ id }) => id === node.id);
+  return silent.some(isHolder) && !responsive.some(isHolder);
+}
