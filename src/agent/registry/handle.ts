@@ -10,8 +10,13 @@ export function writeHandle({ handle, stamp, isStandby }: Handle): string {
   return `${handle.toString(36)}.${stamp.toString(36)}${isStandby ? '.s' : ''}`;
 }
 
-/** Whether the record is an earlier registration than that of the handle, as in a restored backup. */
+/**
+ * Whether the record is an earlier registration than that of the handle. It may come from a restored backup, or from a
+ * replaced process that has registered again while its successor's record was gone.
+ */
 export function precedes(record: Handle, held: Handle): boolean {
+  // A client keeps its `handle` when it registers again, so that number orders the clients. A standby replaces no primary.
+  if (record.handle < held.handle && (record.isStandby || !held.isStandby)) return true;
   // A put that repeats a contact gets a new handle, and may keep the stamp.
   const lastPut = ({ handle, stamp }: Handle) => Math.max(handle, stamp);
   return record.handle !== held.handle && lastPut(record) < lastPut(held);

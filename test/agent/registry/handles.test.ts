@@ -46,6 +46,45 @@ describe('a handle', () => {
       }),
     );
 
+  for (const first of ['old', 'new'] as const)
+    for (const fault of ['both leases have ended', 'the agent has lost its data'])
+      it(
+        `of the new process wins if the ${first} one registers again first, after ${fault}`,
+        story(async ({ a, sleep, agreed }) => {
+          const register = (data: string, headers = {}) => put(a, 'api', { data, ttl: 10 }, headers);
+          const handles = { old: handleOf(await register('old')), new: handleOf(await register('new')) };
+          await a.stop();
+          if (fault === 'both leases have ended') await sleep(11_000);
+          else a.disk.flushed = [];
+          await a.start();
+          await sleep(2_000);
+          for (const data of new Set([first, 'new'] as const)) {
+            expect((await a.ask('POST', '/v1/names/api/renew', undefined, handles[data])).status).to.equal(
+              404,
+            );
+            handles[data] = handleOf(await register(data, handles[data]));
+          }
+          const answers = [await register('old', handles.old), await remove(a, 'api', handles.old)];
+          expect(answers.map(outcome)).to.deep.equal(Array(2).fill('409 ERR_SUPERSEDED'));
+          await sleep(1_000);
+          expect(await agreed('api')).to.equal('new');
+        }),
+      );
+
+  it(
+    'of a standby does not replace an earlier primary that has registered again',
+    story(async ({ a, sleep }) => {
+      const primary = handleOf(await put(a, 'api', { data: 1, ttl: 10 }));
+      await sleep(11_000);
+      const standby = handleOf(await put(a, 'api', { data: 2, ttl: 10, standby: true }));
+      await sleep(11_000);
+      await put(a, 'api', { data: 1 }, primary);
+      expect(outcome(await put(a, 'api', { data: 2, standby: true }, standby))).to.equal(
+        '409 ERR_SUPERSEDED',
+      );
+    }),
+  );
+
   it(
     'stays valid when another agent restores a predecessor from a backup',
     story(async ({ a, b, sleep, agreed }) => {
