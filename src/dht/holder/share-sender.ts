@@ -141,11 +141,19 @@ export class ShareSender {
   forwardToNewcomers(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
     const newcomers = this.#pruneAndListNewcomers();
+    const inSmallGroup = newcomers.filter((newcomer) => this.#servesInSmallGroup(newcomer));
     // A shortcut past the costly `#holdersOf`. While a group is starting, this runs for every arriving contact.
-    if (this.#isCertainlyStillHolder(id, newcomers)) return;
+    if (inSmallGroup.length === 0 && this.#isCertainlyStillHolder(id, newcomers)) return;
     const holders = this.#holdersOf(id, newcomers);
-    if (holders.includes(this.#deps.self.contact)) return;
-    for (const newcomer of newcomers) if (isAmong(holders, newcomer)) this.#queue(newcomer, id);
+    const receivers = holders.includes(this.#deps.self.contact) ? inSmallGroup : newcomers;
+    for (const newcomer of receivers) if (isAmong(holders, newcomer)) this.#queue(newcomer, id);
+  }
+
+  /** With fewer nodes than replicas, a newcomer displaces nobody. Its closest nodes forward until it is in their tables. */
+  #servesInSmallGroup({ node }: Newcomer): boolean {
+    const { routing, options } = this.#deps;
+    if (routing.size >= options.replicas || routing.storedContactOf(node) !== undefined) return false;
+    return routing.isAmongClosest(node.key, SENDERS_PER_COPY);
   }
 
   /** A cheap test of whether this node is still one of the id's holders. False means only that it may not be. */
