@@ -5,6 +5,7 @@
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { Key } from '../../base/id/key.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { LostNodes } from '../routing/lost-nodes.js';
 import { times } from '../times.js';
@@ -32,7 +33,11 @@ export function areSurvivorsSilent(
 ): boolean {
   if (silent.length === 0) return false;
   const crashed = [...routing.lostNodes.contactsLostSince(startedAt - times.silentNodeMs), ...gone];
-  const holders = closestOf(key, [...responsive, ...silent, ...crashed], options.replicas);
+  // A node that has taken a crashed one's address has started after the crash, so it is no survivor.
+  const survivors = responsive.filter(
+    (node) => !crashed.some((old) => old.id !== node.id && haveSameAddresses(old, node)),
+  );
+  const holders = closestOf(key, [...survivors, ...silent, ...crashed], options.replicas);
   const isHolder = (node: EncodedContact) => holders.some(({ id }) => id === node.id);
-  return silent.some(isHolder) && !responsive.some(isHolder);
+  return silent.some(isHolder) && !survivors.some(isHolder);
 }

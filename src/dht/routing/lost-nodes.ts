@@ -34,6 +34,8 @@ export class LostNodes {
   readonly #deps: LostNodesDeps;
   readonly #nodes = new LatestMap<ContactId, LostNode>(limits.lostNodes);
   readonly #returnedAt = new LatestMap<ContactId, number>(limits.lostNodes);
+  /** Crashed nodes whose addresses have new owners. They are not probed. */
+  readonly #replaced = new LatestMap<ContactId, Omit<LostNode, 'probeCount'>>(limits.lostNodes);
   #alarm: Alarm | undefined;
   #hasProbedAllThisRound = false;
 
@@ -54,7 +56,8 @@ export class LostNodes {
   }
 
   contactsLostSince(time: number): EncodedContact[] {
-    return [...this.#nodes.values()].flatMap(({ contact, lostAt }) => (lostAt >= time ? contact : []));
+    const nodes = [...this.#nodes.values(), ...this.#replaced.values()];
+    return nodes.flatMap(({ contact, lostAt }) => (lostAt >= time ? contact : []));
   }
 
   /** The nodes that were lost, and have responded again at or after `time`. */
@@ -67,7 +70,14 @@ export class LostNodes {
     this.#alarm ??= this.#scheduleRound();
   }
 
-  /** Forgets a node that has said goodbye, or whose address has a new owner. */
+  /** Stops probing a node whose address has a new owner. Unless it had said goodbye, it has crashed. */
+  onReplaced(contact: EncodedContact, isInTable: boolean): void {
+    const lostAt = isInTable ? this.#deps.runtime.now() : this.#nodes.get(contact.id)?.lostAt;
+    if (lostAt !== undefined) this.#replaced.set(contact.id, { contact, lostAt });
+    this.forget(contact);
+  }
+
+  /** Forgets a node that is not expected to return. */
   forget({ id }: EncodedContact): void {
     this.#nodes.delete(id);
   }

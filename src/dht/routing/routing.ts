@@ -524,7 +524,7 @@ export class Routing implements CheckedTable {
 
   /** Records that a node could not be verified at its address, and tries another node for the same bucket. */
   onAddressCheckFailed(contact: EncodedContact, failure: AddressCheckFailure): void {
-    if (failure.hasOtherNodeAnswered) this.#lostNodes.forget(contact);
+    if (failure.hasOtherNodeAnswered) this.#lostNodes.onReplaced(contact, false);
     if (failure.wasRequestSent) this.#quarantine.recordFailure(contact.id, this.#deps.runtime.now(), contact);
     this.#tryToFillVacancy(contact.key);
   }
@@ -569,6 +569,7 @@ export class Routing implements CheckedTable {
     const stillListsAddress = addressesOf(latestContact).some((other) => addressKey(other) === key);
     // If the previous node has moved to another address, it may still be running there, so we do not forget it.
     if (!stillListsAddress) return;
+    this.#lostNodes.onReplaced(previousNode, this.storedContactOf(previousNode) !== undefined);
     this.#forgetNode(previousNode);
     this.#deps.events.onReplaced(previousNode, contact);
   }

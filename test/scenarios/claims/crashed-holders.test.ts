@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { closestFirst, farthest, id } from '../../support/few-holders.js';
+import { idOf } from '../../support/ids.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
@@ -23,6 +24,30 @@ describe('a claim, after all holders but one have crashed,', () => {
             await repaired;
             expect(lost.aborted).to.equal(false);
           }));
+
+  for (const seed of sized([1, 4], [1, 2, 3, 4, 5, 6, 7, 8]))
+    it(`loses to the owner if they restart at their addresses with new ids, with seed ${seed}`, () =>
+      new SimulatedGroup(seed, { replicas: 3 }).run(async (group) => {
+        await group.startMany(10);
+        await group.runtime.sleep(70_000);
+        const [rival, finder, owner] = farthest(group);
+        await owner.claim({ id, data: 'owner' });
+        const [survivor, ...others] = closestFirst(group).slice(0, 3);
+        const repaired = group.runtime.sleep(24_000).then(group.pause(survivor as string));
+        for (const name of others) group.kill(name);
+        for (const name of others)
+          await group.start(name, [group.nameOf(rival)], { id: idOf(`${name}s${seed}`) });
+        const [found, { contact }] = await Promise.all([
+          finder.find(id, { fresh: true }).then(
+            (contact) => contact?.data,
+            ({ code }) => code,
+          ),
+          rival.claim({ id }, { timeoutMs: 60_000 }),
+        ]);
+        expect(found).to.be.oneOf(['owner', 'ERR_LOOKUP_TIMEOUT']);
+        expect(contact.data).to.equal('owner');
+        await repaired;
+      }));
 
   it('wins a free id although the last holder never responds again', () =>
     new SimulatedGroup(1, { replicas: 3 }).run(async (group) => {
