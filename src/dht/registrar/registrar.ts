@@ -86,6 +86,10 @@ export class Registrar {
         else report();
       },
       onUnresponsiveWinner: (winner) => this.#notifyHostOf(winner),
+      onStalled: ({ contact }) => {
+        // We cannot notify a host on another transport, and only a bridge may be slow. A republish searches again.
+        if (!isRelayedOnly(contact) && !self.canDial(contact)) announcer.republishThrottled(contact.id);
+      },
     });
     const publisher = new Publisher(node, { relays, relayed, winners, overlaps });
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });

@@ -21,6 +21,8 @@ export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitrati
    * Called when a contact that beats ours is ignored because its host is unresponsive. That host may come back.
    */
   readonly onUnresponsiveWinner: (winner: HostCopy) => void;
+  /** Called when a find has not confirmed the winner, but took so long that it may have missed a running host. */
+  readonly onStalled?: (winner: HostCopy) => void;
 }
 
 /**
@@ -28,6 +30,8 @@ export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitrati
  * notices are ignored for this long after the winning contact was confirmed.
  */
 const IGNORE_NOTICES_MS = 5_000;
+/** A find gives up on a dead host sooner than this. */
+const STALLED_MS = limits.lookupMs / 2;
 
 export class Winners {
   readonly #deps: WinnersDeps;
@@ -169,6 +173,7 @@ export class Winners {
     const ourContact = registrations.get(id);
     const stampBeforeFind = ourContact?.stamp;
     const previousWinner = this.winnerOver(id);
+    const stalledAt = this.#deps.options.runtime.now() + STALLED_MS;
     const foundCopy = ourContact === undefined ? undefined : await this.#findBestCopy(ourContact);
     release();
     this.#runningConfirmations.delete(id);
@@ -180,8 +185,10 @@ export class Winners {
       this.checkDisplacement(id, isConfirmed);
       return isConfirmed;
     }
-    if (foundCopy === undefined) return false;
-    return this.#handleFoundCopy(id, foundCopy, previousWinner);
+    if (foundCopy !== undefined && this.#handleFoundCopy(id, foundCopy, previousWinner)) return true;
+    if (previousWinner !== undefined && this.#deps.options.runtime.now() >= stalledAt)
+      this.#deps.onStalled?.(previousWinner);
+    return false;
   }
 
   /** Finds the merged set if our contact is part of a set, and otherwise the best contact of a running host. */
