@@ -1,7 +1,8 @@
 // When holders crash, other nodes take their places at once, but only a surviving holder can pass the copy on.
 //
 // Invariant: while holders may survive and none of them has responded, no find reports a miss and no ballot grants a free
-// id. The wait ends after times.silentNodeMs, when unresponsive nodes stop counting.
+// id. The wait ends after times.silentNodeMs, when unresponsive nodes stop counting. It relies on this node's own records,
+// so a node that has started after the crash takes the replacements for the holders.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { Key } from '../../base/id/key.js';

@@ -258,8 +258,8 @@ export class Routing implements CheckedTable {
     const hasRecovered = entry !== undefined && entry.failures > 0;
     if (hasRecovered) this.#cachedNetworkSize = undefined;
     this.#lastResponseAt = this.#deps.runtime.now();
-    // A lost node re-enters the table only after its address is verified. But it no longer counts as a silent holder, so lookups
-    // must ask it from now on.
+    // A lost node re-enters the table only after its address is verified. But it no longer counts as a silent holder,
+    // so lookups must ask it from now on.
     if (this.#lostNodes.has(contact) && this.isQuarantined(contact.id, contact))
       this.#quarantine.clear(contact.id);
     if (!this.#isClosed) this.#table.recordResponse(contact, this.#lastResponseAt);
