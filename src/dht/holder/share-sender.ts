@@ -136,7 +136,8 @@ export class ShareSender {
 
   /**
    * Forwards a newly arrived copy to the newcomers that should hold it, if they have displaced this node as a
-   * holder. The copy's sender chose this node, so it may not know of them yet.
+   * holder. The copy's sender chose this node, so it may not know of them yet. In a small group, a node that is still
+   * a holder may have to forward it too.
    */
   forwardToNewcomers(id: ContactId): void {
     if (this.#newcomers.size === 0) return;

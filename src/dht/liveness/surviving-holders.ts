@@ -1,8 +1,9 @@
 // When holders crash, other nodes take their places at once, but only a surviving holder can pass the copy on.
 //
-// Invariant: while holders may survive and none of them has responded, no find reports a miss and no ballot grants a free
-// id. The wait ends after times.silentNodeMs, when unresponsive nodes stop counting. It relies on this node's own records,
-// so a node that has started after the crash takes the replacements for the holders.
+// Invariant: if a holder may be running and no holder has responded, a find reports no miss, and a ballot grants only a
+// takeover. The wait ends after times.silentNodeMs, when unresponsive nodes stop counting.
+//
+// This relies on the node's own records. A node that has started after the crash mistakes the replacements for the holders.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { Key } from '../../base/id/key.js';
