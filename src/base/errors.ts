@@ -1,5 +1,7 @@
 // Error codes. Local failures are thrown as DisgoverError. A peer's bad input is returned as a Refusal.
 
+import { recogniseInCopies } from './package-copies.js';
+
 /** All codes, without `ERR_`, as they travel on the wire. `docs/ERRORS.md` explains each of them. */
 export const faultCodes = [
   // Input of the application
@@ -233,6 +235,10 @@ export type ErrorCode = `ERR_${FaultCode}`;
 
 /** The class of all disgover errors. An aborted call rejects with its signal's reason instead. */
 export class DisgoverError extends Error {
+  static {
+    recogniseInCopies('DisgoverError', DisgoverError);
+  }
+
   override readonly name = 'DisgoverError';
   readonly code: ErrorCode;
   /** The code without `ERR_`. */
@@ -263,6 +269,10 @@ export function isContactRefused(fault: unknown): boolean {
 
 /** Why a peer's input is rejected. It is not an Error, so a flood of bad frames costs no stack traces. */
 export class Refusal {
+  static {
+    recogniseInCopies('Refusal', Refusal);
+  }
+
   readonly code: FaultCode;
   readonly detail: string;
 

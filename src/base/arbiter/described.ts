@@ -4,8 +4,9 @@ import { sha256 } from '#platform';
 import { base64Of } from '../id/base64.js';
 import { utf8 } from '../id/bytes.js';
 import { limits } from '../limits.js';
+import { sharedByCopies } from '../package-copies.js';
 
-const descriptions = new WeakMap<object, string>();
+const descriptions = sharedByCopies('arbiterDescriptions', new WeakMap<object, string>());
 
 /**
  * Attaches a description to an `arbiter` function or to a field rule's `merge`, and returns the function. You

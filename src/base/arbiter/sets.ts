@@ -1,10 +1,12 @@
 // Lets an arbiter say which contacts are sets. Its results cannot show that while one host's set contains all
 // the others, because the merge then equals that host's contact.
 
+import { sharedByCopies } from '../package-copies.js';
+
 export const UNDECLARED_SET_ADVICE =
   'the arbiter merges contacts that it does not declare as sets. Use withSets of disgover/plugin, with a test that is true for them. Otherwise a contact that includes all others counts as a winner, and its elements leave with its host';
 
-const tests = new WeakMap<object, (value: never) => boolean | undefined>();
+const tests = sharedByCopies('setTests', new WeakMap<object, (value: never) => boolean | undefined>());
 
 /**
  * Attaches a test to an `arbiter` function or to a field rule's `merge`, and returns the function. `isSet`

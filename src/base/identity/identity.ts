@@ -3,6 +3,7 @@
 import { isSignedBy, type PrivateKey, sha256, signBytes, signingKeyOf } from '#platform';
 import { DisgoverError, typeName } from '../errors.js';
 import { type ContactId, contactIdOfBytes } from '../id/contact-id.js';
+import { recogniseInCopies } from '../package-copies.js';
 import { SystemRuntime } from '../runtime/system-runtime.js';
 
 const KEY_BYTES = 32;
@@ -27,6 +28,10 @@ export function isSigned(publicKey: Uint8Array, bytes: Uint8Array, signature: Ui
 
 /** An Ed25519 key pair. The private key appears neither in logs nor in JSON. */
 export class Identity {
+  static {
+    recogniseInCopies('Identity', Identity);
+  }
+
   /** 32 bytes. */
   readonly publicKey: Uint8Array;
   /** Canonical base64 of the first 20 bytes of SHA-256 of the public key. */
