@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { request } from 'node:http';
+import { request, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -31,6 +31,27 @@ describe('a stopping actor over HTTP', () => {
       expect(await post(front, '/a/say', '.'.repeat(bytes))).to.include({ status: 200, host: '0' });
       expect((await poll).text).to.have.length(bytes);
       await drained;
+    });
+
+  for (const via of ['its own host', 'another host'])
+    it(`delivers the event that it writes just before it stops, to a client of ${via}`, async () => {
+      const [owner, front] = await hosts.ownerAndFront(patient, patient);
+      let stream: ServerResponse;
+      hosts.handle = async (_request, response) => {
+        stream = response.writeHead(200, { 'content-type': 'text/event-stream' });
+        stream.write('data: hello\n\n');
+      };
+      const { url } = via === 'its own host' ? owner : front;
+      const headers = { accept: 'text/event-stream' };
+      const [events] = await once(request(`${url}/a`, { headers }).end(), 'response');
+      const received: Buffer[] = [];
+      events.on('data', (chunk: Buffer) => received.push(chunk));
+      await owner.rooms.call('a', () => {
+        stream.write('data: game over\n\n');
+        void owner.rooms.stop('a');
+      });
+      await until(() => events.closed);
+      expect(received.join('')).to.equal('data: hello\n\ndata: game over\n\n');
     });
 
   it('is not started elsewhere by a response that is still being read @slow', async () => {
