@@ -11,6 +11,7 @@ import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import { checkDuration, checkType } from '../base/call-options.js';
 import { onAbort } from '../base/runtime/abort.js';
+import { allowFirstRequest } from '../io/sockets/first-request.js';
 import { Attempts, isTimeout } from './attempts.js';
 import { connected } from './connected.js';
 import { type Endpoint, pathAt, wantsTls } from './endpoint.js';
@@ -52,10 +53,12 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
     const open = async (endpoint: Endpoint) => {
       const address = { host: endpoint.host, port: endpoint.port ?? Number(given.port) };
       const socket = await socketFrom(wantsTls(endpoint) ? secure : usual, request, { ...named, ...address });
-      if (socket.connecting)
+      if (socket.connecting) {
         await connected(socket, address, { runtime, timeoutMs, signal }).finally(
           onAbort(signal, onNoResponse),
         );
+        allowFirstRequest(socket);
+      }
       setPath(request, pathAt(endpoint, request.path));
       return socket;
     };

@@ -4,6 +4,7 @@ import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { DialGuard } from '../../base/contracts/transport.js';
 import { DisgoverError, shown } from '../../base/errors.js';
+import { allowFirstRequest } from '../../io/sockets/first-request.js';
 import { guardedLookup } from '../../io/sockets/guarded-lookup.js';
 
 export interface Origin {
@@ -61,6 +62,7 @@ export function connect(origin: Origin, { guard, tls, timeoutMs }: ConnectOption
     socket.once(isSecure ? 'secureConnect' : 'connect', () => {
       socket.off('timeout', onTimeout).setTimeout(0).setNoDelay(true).setKeepAlive(true, PROBE_MS);
       readOnAfterReset(socket);
+      allowFirstRequest(socket);
       resolve(socket);
     });
   });

@@ -1,6 +1,6 @@
 // Brings a request of a client or of `fetch` to the host of its actor.
 //
-// Invariant: a request is sent again only if no connection could be had, or if a host has refused it. So no actor sees
+// Invariant: a request is sent again only if none of it was written, or if a host has refused it. So no actor sees
 // it twice. Only the first host sends: any other serves the request or refuses it, so none travels in a circle.
 
 import type { Socket } from 'node:net';

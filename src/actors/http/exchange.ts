@@ -25,7 +25,7 @@ export interface Receiver<Result> {
   onInformation?(answer: Pick<IncomingMessage, 'statusCode' | 'headers'>): void;
 }
 
-/** The host does not have the actor. */
+/** No actor has seen the request: the host does not have the actor, or the connection was unusable. */
 export const REFUSED = Symbol('refused');
 
 /** Of a response. Browsers take as much. */
@@ -106,9 +106,13 @@ export class Exchange implements Watched {
           reject(error);
         }
       };
-      outgoing.on('error', (cause) =>
-        reject(new DisgoverError('LINK_LOST', `${host.url}: ${cause.message}`, { cause })),
-      );
+      outgoing.on('error', (cause) => {
+        if (outgoing.socket)
+          return reject(new DisgoverError('LINK_LOST', `${host.url}: ${cause.message}`, { cause }));
+        // Node.js has not taken the socket, so nothing was sent. It rejects a used one that has unread bytes.
+        body?.rewind();
+        resolve(REFUSED);
+      });
       outgoing.on('response', (answer) => {
         host.connections.onAnswered(this.#socket);
         if (!this.#mayReuseAfter(answer, sentBefore)) this.#closeAfterUse();

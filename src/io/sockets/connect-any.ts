@@ -6,6 +6,7 @@ import type { LookupFunction, Socket } from 'node:net';
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import { allowFirstRequest } from './first-request.js';
 import { systemLookup } from './name-lookups.js';
 
 /** The options that `open` passes to `net.connect` or `tls.connect`, together with the port. */
@@ -106,6 +107,7 @@ export function connectAny<Connection extends Socket>(
       socket.off('error', onError);
       running.delete(socket);
       end();
+      allowFirstRequest(socket);
       handlers.onConnect(socket);
     });
     setTimer();
