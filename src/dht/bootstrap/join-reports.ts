@@ -21,7 +21,7 @@ const DOWN_CODES: ReadonlySet<FaultCode> = new Set([
   ...(['DIAL_FAILED', 'TIMEOUT', 'HANDSHAKE_TIMEOUT'] as const),
   ...(['LINK_LOST', 'IDLE', 'ID_MISMATCH'] as const),
 ]);
-/** Lets a cluster admit a new node, and lets peers dial a node again that has been paused. */
+/** Time for a cluster to admit a new node, for peers to redial a paused one, or to ask a seed without its id. */
 const SETTLE_MS = 3_000;
 /** When a whole group stops, its last node is isolated for a moment. */
 const LAST_NODE_MS = 10_000;
@@ -48,13 +48,14 @@ export class JoinReports {
     const mayBeDown = routing.size > 0 || this.#join.wasJoined || this.#startsWithOthers;
     const address = placeTextOf({ addresses });
     const isDown = DOWN_CODES.has(error.fault);
+    const retryMs = seed.hasOtherId ? SETTLE_MS : 0;
     const isLogged = reports.raise({
       name: 'seedFailing',
       key: isDown ? address : `${address} ${error.code}`,
       warning: new DisgoverError(error.fault, `the seed ${address} fails: ${detailOf(error)}`),
       title,
       fields,
-      afterMs: mayBeDown && isDown ? SEED_DOWN_MS : 0,
+      afterMs: mayBeDown && isDown ? SEED_DOWN_MS : retryMs,
       lasts: () => seed.fault !== undefined && !seed.isFaultStale && !seed.isSelf && isListed(seed),
     });
     if (!isLogged && seed.failures === 1) options.logger.info(fields, title);

@@ -50,7 +50,7 @@ export function joinStatus(facts: JoinFacts): JoinStatus {
   const { now, round, sources, expected, wasJoined } = facts;
   // A seed that rejects us can enter our table by dialling us, before its hook `admit` has decided. That is no join.
   if (facts.hasNodes && (facts.hasResponse || !facts.isRejected)) return statusWithPeers(facts);
-  if (isRoundAskingSeeds(facts)) return UNDECIDED;
+  if (isRoundAskingSeeds(facts) || (!wasJoined && facts.seeds.lastResorts.length > 0)) return UNDECIDED;
   const awaitsSources = round !== undefined && sources.pendingCount > 0 && now < round.sourcesDeadline;
   if (awaitsSources) return { wakeAt: round.sourcesDeadline };
   if (facts.isRejected) return { state: 'isolated' };

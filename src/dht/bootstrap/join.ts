@@ -16,7 +16,7 @@ import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { jittered, randomFraction } from '../../base/runtime/random.js';
 import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers.js';
-import { addressesOf } from '../../base/wire/addresses.js';
+import { addressesOf, idOfTarget } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import type { JoinState } from '../join-report.js';
@@ -315,6 +315,9 @@ export class Join {
 
   /** Asks the seeds that are due. Returns the time at which to ask another seed. */
   #askDueSeeds(): number {
+    // The first join waits for these seeds, so they get no backoff. One attempt without its id takes a seed off the list.
+    if (!this.wasJoined && !this.#deps.hasNodes())
+      for (const seed of this.seeds.lastResorts) seed.nextTryAt = this.#now;
     while (true) {
       const seed = this.seeds.nextToAsk(this.#now);
       if (seed === undefined) return NEVER;
@@ -329,6 +332,7 @@ export class Join {
   /** A skipped request is rescheduled as if the seed had answered. */
   #skip(seed: KnownSeed): void {
     seed.isFaultStale = true;
+    seed.hasOtherId = false;
     this.#countAnswerAndReschedule(seed);
   }
 
@@ -364,7 +368,9 @@ export class Join {
       // An answer that leaves us without any peer counts as a failure.
       if (!this.#deps.hasNodes()) this.#countFailureAndBackOff(seed);
     } catch (error) {
-      this.#recordFailure(seed, asDisgoverError(error));
+      const fault = asDisgoverError(error);
+      seed.hasOtherId = fault.fault === 'ID_MISMATCH' && idOfTarget(target) !== undefined;
+      this.#recordFailure(seed, fault);
     }
     this.#endAttempt(seed);
   }
@@ -407,6 +413,7 @@ export class Join {
     seed.fault = undefined;
     seed.rejection = undefined;
     seed.isSelf = false;
+    seed.hasOtherId = false;
     seed.failures = 0;
     this.#countAnswerAndReschedule(seed);
     if (listedNodes.length === 0) return;

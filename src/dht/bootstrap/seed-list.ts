@@ -39,6 +39,8 @@ export interface KnownSeed {
   fault: DisgoverError | undefined;
   /** Whether a request was skipped as unnecessary since then, so that the seed may have recovered unnoticed. */
   isFaultStale?: boolean;
+  /** Whether the last attempt expected the seed's id, and met another. A registered contact leads to its host. */
+  hasOtherId?: boolean;
   /** Consecutive failures. */
   failures: number;
   /** How many requests the seed has answered. A request that we skipped as unnecessary counts as answered. */
@@ -82,6 +84,11 @@ export class SeedList {
 
   get haveAllFailed(): boolean {
     return this.askable.every(isFailing);
+  }
+
+  /** The seeds that can still be asked without their ids. That is the last resort, for when all seeds have failed. */
+  get lastResorts(): readonly KnownSeed[] {
+    return this.haveAllFailed ? this.askable.filter((seed) => seed.hasOtherId && !isFallbackSeed(seed)) : [];
   }
 
   /**
