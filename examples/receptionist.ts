@@ -1,53 +1,63 @@
-// The receptionist of an actor system. Each actor is registered at its host, under its own id and under its
-// service. Any node can find the actors of a service. When a host stops, its actors leave the list.
+// A receptionist is an actor that accepts messages from outside its own system. A caller that knows only the actor's
+// address finds its contact, and sends it a message that only the actor can read.
 
-import { type ContactId, Disgover, idOf } from 'disgover';
-import { gSet } from 'disgover/arbiters/g-set';
+import { createHash, generateKeyPairSync, privateDecrypt, publicEncrypt, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { Disgover } from 'disgover';
 import { tcp } from 'disgover/transports/tcp';
 
-interface Actor {
-  readonly greeting: string;
-  /** The address at which its host accepts messages for it. */
-  readonly mailbox: string;
+interface Receptionist {
+  /** Selects the actor at its host. Any node that gets the contact can read it. */
+  readonly webkey: string;
+  readonly host: string;
+  readonly port: number;
+  readonly publicKey: string;
 }
 
-class Receptionist {
-  readonly #node: Disgover;
-  /** The actors of this host, by service. */
-  readonly #actors = new Map<string, ContactId[]>();
+/** An address is the hash of the actor's public key, so a forged contact cannot bring a key of its own. */
+const addressOf = (publicKey: string) => createHash('sha256').update(publicKey).digest('base64');
+/** RSA-OAEP with a key of 2,048 bits takes up to 190 bytes. For longer messages, send an AES key this way. */
+const oaepHash = 'sha256';
 
-  constructor(node: Disgover) {
-    this.#node = node;
-  }
-
-  async register(service: string, actor: Actor): Promise<void> {
-    const { id } = await this.#node.register({ data: actor }); // gets a random id
-    const actors = [...(this.#actors.get(service) ?? []), id];
-    this.#actors.set(service, actors);
-    await this.#node.register({ id: idOf(service), data: { actors } }, { ttlMs: 30_000 });
-  }
-
-  async find(service: string): Promise<Actor[]> {
-    const listing = await this.#node.find<{ actors: ContactId[] }>(idOf(service));
-    const actors = (listing?.data?.actors ?? []).map((id) => this.#node.find<Actor>(id));
-    return (await Promise.all(actors)).flatMap((contact) => contact?.data ?? []);
-  }
+async function startActor(node: Disgover, receive: (message: string) => void) {
+  const keys = generateKeyPairSync('rsa', { modulusLength: 2_048 });
+  const publicKey = keys.publicKey.export({ type: 'spki', format: 'pem' }).toString();
+  const webkey = randomBytes(20).toString('hex');
+  const server = createServer(async (request, response) => {
+    if (request.url !== `/${webkey}`) return void response.writeHead(404).end();
+    try {
+      receive(privateDecrypt({ key: keys.privateKey, oaepHash }, await buffer(request)).toString());
+      response.writeHead(204).end();
+    } catch {
+      response.writeHead(400).end();
+    }
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { address: host, port } = server.address() as AddressInfo;
+  const address = addressOf(publicKey);
+  await node.register({ id: address, data: { webkey, host, port, publicKey } });
+  return { address, server };
 }
 
-const options = { group: 'actors', ...gSet({ path: 'actors', leases: true }) };
-const first = await Disgover.start({ transport: tcp(), ...options });
-const join = () => Disgover.start({ transport: tcp(), seeds: [first.contact], ...options });
-const [monday, tuesday, client] = [await join(), await join(), await join()];
+async function send(node: Disgover, address: string, message: string): Promise<void> {
+  const contact = await node.find<Receptionist>(address);
+  if (contact?.data === undefined) throw new Error('no actor has this address');
+  const { webkey, host, port, publicKey } = contact.data;
+  if (addressOf(publicKey) !== address) throw new Error("the contact does not have the actor's key");
+  const body = publicEncrypt({ key: publicKey, oaepHash }, Buffer.from(message));
+  console.log(`the caller sends ${body.length} encrypted bytes`);
+  const response = await fetch(`http://${host}:${port}/${webkey}`, { method: 'POST', body });
+  if (!response.ok) throw new Error(`the actor's host responds with ${response.status}`);
+}
 
-await Promise.all([
-  new Receptionist(monday).register('greeter', { greeting: 'hello', mailbox: '10.0.0.1:9000' }),
-  new Receptionist(tuesday).register('greeter', { greeting: 'bonjour', mailbox: '10.0.0.2:9000' }),
-]);
+const home = await Disgover.start({ transport: tcp() });
+const actor = await startActor(home, (message) => console.log(`the actor reads: ${message}`));
 
-const receptionist = new Receptionist(client);
-for (const { greeting, mailbox } of await receptionist.find('greeter'))
-  console.log(`the greeter at ${mailbox} says ${greeting}`);
-await monday.close();
-console.log('greeters without monday:', (await receptionist.find('greeter')).length);
+const caller = await Disgover.start({ transport: tcp(), seeds: [home.contact] });
+await send(caller, actor.address, 'meet me at noon');
 
-await Promise.all([first, tuesday, client].map((node) => node.close()));
+actor.server.close();
+await Promise.all([caller.close(), home.close()]);

@@ -2,7 +2,7 @@
 // To start more lamps, pass the address of a running one as the seed.
 
 import { createActor, createMachine } from 'xstate';
-import { openReceptionist } from './receptionist.js';
+import { openDirectory } from './directory.js';
 
 const lamp = createMachine({
   initial: 'off',
@@ -13,8 +13,8 @@ const lamp = createMachine({
   },
 });
 
-const receptionist = await openReceptionist(process.argv.slice(2));
+const directory = await openDirectory(process.argv.slice(2));
 const actor = createActor(lamp);
 actor.subscribe(({ value }) => console.log(`lamp ${process.pid} is ${value}`));
-await receptionist.register('lamp', actor.start());
-console.log(`lamp ${process.pid} at ${receptionist.address}`);
+await directory.register('lamp', actor.start());
+console.log(`lamp ${process.pid} at ${directory.address}`);

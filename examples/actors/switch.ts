@@ -2,14 +2,14 @@
 // While it runs, kill a lamp or start new ones.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openReceptionist } from './receptionist.js';
+import { openDirectory } from './directory.js';
 
 const [seed = '', times = '20'] = process.argv.slice(2);
-const receptionist = await openReceptionist([seed]);
-await receptionist.waitFor('lamp');
+const directory = await openDirectory([seed]);
+await directory.waitFor('lamp');
 for (let i = 0; i < Number(times); i++) {
-  console.log(`${await receptionist.tell('lamp', { type: 'TOGGLE' })} lamps`);
+  console.log(`${await directory.tell('lamp', { type: 'TOGGLE' })} lamps`);
   await sleep(500);
 }
-console.log(`${await receptionist.tell('lamp', { type: 'BREAK' })} lamps break`);
-await receptionist.close();
+console.log(`${await directory.tell('lamp', { type: 'BREAK' })} lamps break`);
+await directory.close();

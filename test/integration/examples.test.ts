@@ -21,7 +21,8 @@ const printed: Readonly<Record<string, readonly string[]>> = {
     'www.example → 10.0.0.9:80 (renewed)',
     'without a network → ERR_NO_NODES',
   ],
-  'receptionist.ts': [
+  'receptionist.ts': ['the caller sends 256 encrypted bytes', 'the actor reads: meet me at noon'],
+  'actors-by-service.ts': [
     'the greeter at 10.0.0.1:9000 says hello',
     'the greeter at 10.0.0.2:9000 says bonjour',
     'greeters without monday: 1',

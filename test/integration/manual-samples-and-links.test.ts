@@ -133,8 +133,8 @@ describe('the documents', () => {
     expect(printed.join()).to.include('disgover_events_total{event="signatureMade"}');
   });
 
-  it('have a receptionist that finds the mailbox of an actor @slow', async () => {
-    const printed = await linesOf(inline(sample('receptionist')));
+  it('find the mailbox of an actor by its service @slow', async () => {
+    const printed = await linesOf(inline(sample('actors-by-service')));
     expect(printed).to.deep.equal(["[ 'http://10.0.0.7:9000/1' ]"]);
   });
 

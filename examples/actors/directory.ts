@@ -9,8 +9,8 @@ import { joinCluster, service } from 'disgover/cluster';
 import { tcp } from 'disgover/transports/tcp';
 import type { AnyActorRef, EventObject } from 'xstate';
 
-/** `seeds`: addresses of other receptionists. */
-export async function openReceptionist(seeds: readonly string[]) {
+/** `seeds`: addresses of other hosts. */
+export async function openDirectory(seeds: readonly string[]) {
   const actors = new Map<string | undefined, AnyActorRef>();
   const server = createServer(async (request, response) => {
     const event = await json(request).catch(() => undefined);
