@@ -129,14 +129,10 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
         isIn(from, 'src/net/', 'src/dht/', 'src/node/', 'src/cluster/', 'src/client/', 'src/testing/') ||
         isIn(from, 'arbiters/', 'transports/memory/')),
   ],
-  // Bundled packages are not installed: two for Node.js, and all that the files for browsers need.
+  // The packages that the files for browsers need are bundled, and not installed.
   'packages are dependencies': [
     'src/node/disgover.ts → mocha',
-    ({ from, to }) =>
-      isPackage(to) &&
-      !Object.hasOwn(dependencies, to) &&
-      !['k-bucket', 'multiformats'].includes(to) &&
-      !from.endsWith('.browser.ts'),
+    ({ from, to }) => isPackage(to) && !Object.hasOwn(dependencies, to) && !from.endsWith('.browser.ts'),
   ],
   'only the stores need SQLite, which is optional': [
     'src/agent/agent.ts → libsql',

@@ -6,8 +6,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
-import { esmExternalRequirePlugin } from 'rolldown/plugins';
-import { writeNotices } from './notices.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const [directory] = process.argv.slice(2);
@@ -17,7 +15,7 @@ const packages = Object.keys({ ...manifest.dependencies, ...manifest.optionalDep
 
 /** Output path → source, both without extension. `dist` mirrors the sources, as the declarations do. */
 const entries = { 'cli/main': 'src/cli/main', 'tools/internals': 'tools/internals' };
-for (const target of [...Object.values(exports), ...Object.values(imports)]) {
+for (const target of [...Object.values(exports), imports['#platform']]) {
   const [, path] = /^\.\/dist\/(.+)\.js$/.exec(target.default) ?? [];
   if (path !== undefined) entries[path] = path;
 }
@@ -39,20 +37,18 @@ const chunks = {
 };
 const sourceOf = (id) => relative(root, id).replaceAll('\\', '/');
 
-// Two small packages are development dependencies, and so become part of the bundle. `k-bucket` calls `require`, which
-// fails inside an application's ES module bundle. `multiformats` has no export for `require`, so Jest cannot find it.
-const { output } = await build({
+await build({
   cwd: root,
   input: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)])),
   // For `node`, each entry would load `node:module`.
   platform: 'neutral',
   external: [/^node:/, ...packages.map((name) => new RegExp(`^${name}(/|$)`))],
-  plugins: [esmExternalRequirePlugin({ external: ['crypto', 'events'] })],
-  resolve: { conditionNames: ['disgover-source', 'node', 'import'], mainFields: ['main'] },
+  resolve: { conditionNames: ['disgover-source', 'node', 'import'] },
   output: {
     dir: directory,
     chunkFileNames: 'chunks/[name].js',
-    paths: { crypto: 'node:crypto', events: 'node:events' },
+    // Not every tool can load these two packages: see bundle-fallbacks.mjs.
+    paths: { 'k-bucket': '#k-bucket', 'multiformats/bases/base64': '#base64' },
     codeSplitting: {
       groups: Object.entries(chunks).map(([name, sources]) => ({
         name,
@@ -68,6 +64,3 @@ const { output } = await build({
     sourcemapExcludeSources: true,
   },
 });
-
-const inputs = output.flatMap(({ moduleIds = [] }) => moduleIds.map(sourceOf));
-writeNotices(join(directory, 'chunks'), inputs);

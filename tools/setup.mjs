@@ -94,9 +94,18 @@ const settings = [
 const sources = ['src', 'transports', 'arbiters'];
 const isMadeFrom = (path, digest) => existsSync(path) && readFileSync(path, 'utf8') === digest;
 const stampOf = (directory, part = 'disgover') => join(directory, `.${part}-stamp`);
-const bundlers = { node: join('tools', 'bundle-node.mjs'), browser: join('tools', 'browser') };
+const bundlers = {
+  node: join('tools', 'bundle-node.mjs'),
+  fallbacks: join('tools', 'bundle-fallbacks.mjs'),
+  browser: join('tools', 'browser'),
+};
 const pruner = join('tools', 'prune-declarations.mjs');
-const tools = [join('tools', 'internals.ts'), pruner, ...Object.values(bundlers)];
+const tools = [
+  join('tools', 'internals.ts'),
+  join('tools', 'load-k-bucket.cjs'),
+  pruner,
+  ...Object.values(bundlers),
+];
 const inputs = [...sources, 'page', ...tools, ...settings];
 const digest = digestOf(...inputs.map((name) => inRoot(name)));
 
@@ -109,6 +118,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   run('building', process.execPath, [compiler, '-p', 'tsconfig.build.json', '--outDir', fresh]);
   run('pruning the declarations', process.execPath, [pruner, fresh]);
   run('bundling for Node', process.execPath, [bundlers.node, fresh]);
+  run('bundling the fallbacks', process.execPath, [bundlers.fallbacks, join(fresh, 'fallback')]);
   // `npx disgover` in a clone needs it.
   chmodSync(join(fresh, 'cli', 'main.js'), 0o755);
 

@@ -24,7 +24,7 @@ describe('disgover loads', () => {
     it(`no engine to ask an agent: ${args.join(' ')}`, async () => {
       const nobody = `http://127.0.0.1:${await freePort()}`;
       const parts = await partsLoadedBy(...args, '--agent', nobody);
-      expect(parts).to.deep.equal(['commander', 'picocolors']);
+      expect(parts).to.deep.equal(['commander', 'multiformats', 'picocolors']);
     });
   }
 

@@ -5,15 +5,15 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { build } from 'esbuild';
+import { type BuildOptions, build } from 'esbuild';
 import { built } from '../support/command.js';
 import { loadedBy } from '../support/loaded.js';
 import { root } from '../support/programs.js';
 
 /** Runs a program that imports the package by its name, and resolves to its output. */
-async function run(program: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
+async function run(program: string, env: NodeJS.ProcessEnv = {}, type = 'module'): Promise<string> {
   const options = { cwd: root, env: { ...process.env, ...env } };
-  const running = promisify(execFile)(process.execPath, ['--input-type=module'], options);
+  const running = promisify(execFile)(process.execPath, [`--input-type=${type}`], options);
   running.child.stdin?.end(program);
   return (await running).stdout.trim();
 }
@@ -21,11 +21,14 @@ async function run(program: string, env: NodeJS.ProcessEnv = {}): Promise<string
 describe('the bundle for Node', () => {
   before(built);
 
-  it('loads few files and only lru-cache for a node over TCP', async () => {
+  it('loads few files and the installed packages for a node over TCP', async () => {
     const program = `import 'disgover'; import 'disgover/transports/tcp';`;
     const { files, packages } = await loadedBy((env) => run(program, env));
-    expect(files).to.include('chunks/engine.js').and.to.have.length.at.most(7);
-    expect(packages).to.have.members(['lru-cache']);
+    expect(files).to.include('chunks/engine.js').and.to.have.length.at.most(8);
+    expect(files.filter((file) => file.startsWith('fallback/'))).to.deep.equal([
+      'fallback/load-k-bucket.cjs',
+    ]);
+    expect(packages).to.have.members(['k-bucket', 'randombytes', 'lru-cache', 'multiformats']);
   });
 
   it('loads no engine for the client of an agent', async () => {
@@ -44,32 +47,44 @@ describe('the bundle for Node', () => {
   });
 
   it('comes with the licence of each package that it contains', () => {
-    const notices = readFileSync(join(root, 'dist/chunks/NOTICES.txt'), 'utf8');
+    const notices = readFileSync(join(root, 'dist/fallback/NOTICES.txt'), 'utf8');
     const packages = notices.match(/^[a-z-]+(?= \d+\.\d+\.\d+$)/gm);
     expect(packages).to.deep.equal(['k-bucket', 'multiformats', 'randombytes']);
   });
 
-  it('works within the bundle of an application', async () => {
-    const contents = `
+  const settings: BuildOptions[] = [
+    {},
+    { conditions: ['production'] },
+    { conditions: ['module-sync'], minify: true },
+    { platform: 'neutral', external: ['node:*'] },
+  ];
+  for (const format of ['esm', 'cjs'] as const)
+    for (const setting of settings)
+      it(`works within an application that esbuild bundles as ${format} with ${JSON.stringify(setting)}`, async () => {
+        const contents = `
       import { Disgover } from 'disgover';
       import { tcp } from 'disgover/transports/tcp';
-      const host = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }) });
-      const guest = await Disgover.start({ transport: tcp({ listen: false }), seeds: [host.contact] });
-      const { id } = await host.register({ data: 'found' });
-      console.log((await guest.find(id)).data);
-      await Promise.all([guest.close(), host.close()]);
+      (async () => {
+        const host = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }) });
+        const guest = await Disgover.start({ transport: tcp({ listen: false }), seeds: [host.contact] });
+        const { id } = await host.register({ data: 'found' });
+        console.log((await guest.find(id)).data);
+        await Promise.all([guest.close(), host.close()]);
+      })();
     `;
-    const { outputFiles } = await build({
-      stdin: { contents, resolveDir: root },
-      bundle: true,
-      platform: 'node',
-      format: 'esm',
-      conditions: ['production'],
-      write: false,
-      logLevel: 'error',
-    });
-    expect(await run(outputFiles[0]?.text ?? '')).to.equal('found');
-  });
+        const { outputFiles } = await build({
+          stdin: { contents, resolveDir: root },
+          bundle: true,
+          platform: 'node',
+          format,
+          ...setting,
+          write: false,
+          logLevel: 'error',
+        });
+        expect(await run(outputFiles[0]?.text ?? '', {}, format === 'esm' ? 'module' : 'commonjs')).to.equal(
+          'found',
+        );
+      });
 
   it('shares its classes between the entries', async () => {
     const program = `

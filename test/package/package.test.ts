@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { build } from 'esbuild';
 import { freePort } from '../support/free-port.js';
+import { loadedBy } from '../support/loaded.js';
 import { sample } from '../support/manual.js';
 import { suiteNeeds } from '../support/needs.js';
 
@@ -103,10 +104,10 @@ describe('the package', function () {
 
   it('contains only the files that users need', () => {
     const needed =
-      /^(?:(?:README|CHANGELOG|CONTRIBUTING|bench\/[A-Z-]+)\.md|LICENSE|package\.json|disgover\.example\.toml|(?:docs|examples|packaging)\/.+|dist\/(?:chunks|cli|src|transports|arbiters|browser)\/.+\.(?:js|js\.map|d\.ts)|dist\/(?:browser|chunks|page)\/NOTICES\.txt|dist\/page\/(?:index\.html|assets\/.+))$/;
+      /^(?:(?:README|CHANGELOG|CONTRIBUTING|bench\/[A-Z-]+)\.md|LICENSE|package\.json|disgover\.example\.toml|(?:docs|examples|packaging)\/.+|dist\/(?:chunks|fallback|cli|src|transports|arbiters|browser)\/.+\.(?:c?js|js\.map|d\.ts)|dist\/(?:browser|fallback|page)\/NOTICES\.txt|dist\/page\/(?:index\.html|assets\/.+))$/;
     expect(contents.filter((path) => !needed.test(path))).to.deep.equal([]);
     expect(contents).to.include.members(['README.md', 'CHANGELOG.md', 'LICENSE', 'package.json']);
-    expect(contents).to.include.members(['dist/page/index.html', 'dist/chunks/NOTICES.txt']);
+    expect(contents).to.include.members(['dist/page/index.html', 'dist/fallback/NOTICES.txt']);
   });
 
   it('has no declarations of internal modules', () => {
@@ -206,6 +207,18 @@ describe('the package', function () {
       running.child.stdout?.once('data', () => running.child.kill('SIGTERM'));
       expect((await running).stdout).to.include('host stopped');
     });
+
+    for (const name of ['k-bucket', 'multiformats'])
+      it(`has ${name} as a dependency that npm lists and Node.js loads`, async () => {
+        expect(await npm(['ls', name], consumer)).to.include(`${name}@`);
+        for (const load of ['import', 'require']) {
+          const args = ['--eval', `${load}('disgover')`];
+          const { packages } = await loadedBy((env) =>
+            execute(process.execPath, args, { cwd: consumer, env }),
+          );
+          expect(packages).to.include(name);
+        }
+      });
 
     it('can be loaded with require()', async () => {
       const required = subPaths.map((path) => `require('disgover${path.slice(1)}')`).join(', ');

@@ -1,0 +1,39 @@
+// Builds copies of two dependencies, for tools that cannot load the installed ones: `bundle-fallbacks.mjs DIRECTORY`.
+// `imports` in package.json chooses between a package and its copy. Node.js itself always loads the package.
+//
+// * `multiformats` has no export for `require`, so Jest cannot find it after it has transformed disgover to CommonJS.
+// * `k-bucket` is CommonJS, which needs a plugin in Rollup and a banner in an ES module from esbuild. Bundlers are
+//   recognized by the condition `module`. esbuild drops that condition if it is given others, and then resolves just
+//   like the tools that trace files for Node.js. So `load-k-bucket.cjs` decides that case at run time.
+import { copyFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'rolldown';
+import { esmExternalRequirePlugin } from 'rolldown/plugins';
+import { writeNotices } from './notices.mjs';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const [directory] = process.argv.slice(2);
+
+/** Writes one file, and returns the paths of its sources. */
+async function bundle(specifier, file) {
+  const { output } = await build({
+    cwd: root,
+    input: fileURLToPath(import.meta.resolve(specifier)),
+    platform: 'neutral',
+    plugins: [esmExternalRequirePlugin({ external: ['crypto', 'events'] })],
+    resolve: { mainFields: ['main'] },
+    output: {
+      file: join(directory, file),
+      paths: { crypto: 'node:crypto', events: 'node:events' },
+      comments: { jsdoc: false },
+    },
+  });
+  return output.flatMap(({ moduleIds }) => moduleIds.map((id) => relative(root, id)));
+}
+
+writeNotices(directory, [
+  ...(await bundle('k-bucket', 'k-bucket.js')),
+  ...(await bundle('multiformats/bases/base64', 'base64.js')),
+]);
+copyFileSync(new URL('load-k-bucket.cjs', import.meta.url), join(directory, 'load-k-bucket.cjs'));
