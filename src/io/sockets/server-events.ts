@@ -14,11 +14,12 @@ import { EventEmitter } from 'node:events';
 import { type IncomingMessage, Server } from 'node:http';
 import { Server as SecureServer } from 'node:https';
 import type { Socket } from 'node:net';
+import { sharedByCopies } from '../../base/package-copies.js';
 
 export type Emit = (event: string, ...given: unknown[]) => boolean;
 type UpgradeHandler = (request: IncomingMessage, socket: Socket, head: Buffer) => void;
 
-const eventsOfServers = new WeakMap<Server, ServerEvents>();
+const eventsOfServers = sharedByCopies('serverEvents', new WeakMap<Server, ServerEvents>());
 
 /** An object with the properties of the server, and with only this listener. */
 function standInFor(server: Server, onRequest: (...given: unknown[]) => void): Server {
