@@ -36,9 +36,9 @@ const refused: [args: string[], code: number, message: string | RegExp][] = [
   [['find', 'AAAA', '--agree', '21'], 64, 'BAD_OPTION: --agree must be an integer 1..20, got "21"'],
   [['find', 'AAAA', '--paths', 'x'], 64, 'BAD_OPTION: --paths must be an integer 1..20, got "x"'],
   [
-    ['find', 'AAAA', '--arbiter', 'x'],
+    ['find', 'AAAA', '--arbiter', 'x:y'],
     64,
-    'BAD_OPTION: --arbiter: vector-clock, last-write-wins, g-set:PATH[,leases] or ./FILE, got "x"',
+    'BAD_OPTION: --arbiter: vector-clock, last-write-wins, g-set:PATH[,leases], ./FILE or PACKAGE, got "x:y"',
   ],
   [
     ['node', '--arbiter', './absent.mjs'],

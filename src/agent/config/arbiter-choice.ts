@@ -1,12 +1,15 @@
-// Loads the arbiter of a node: one of this package by name, or the user's module by path.
+// Loads the arbiter of a node: one of this package by name, or the user's file or package.
 
 import { gSet } from '../../../arbiters/g-set.js';
 import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
 import { type ArbiterModule, loadArbiter } from './arbiter-file.js';
 
-/** `text` has passed `checkArbiter`. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_ARBITER_LOAD_FAILED`. */
-export function arbiterNamed(text: string): ArbiterModule | Promise<ArbiterModule> {
+/**
+ * `text` has passed `checkArbiter`. A package is looked for in `folder`, by default the working directory.
+ * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_ARBITER_LOAD_FAILED`.
+ */
+export function arbiterNamed(text: string, folder?: string): ArbiterModule | Promise<ArbiterModule> {
   if (text === 'vector-clock') return vectorClock();
   if (text === 'last-write-wins') return lastWriteWins();
   if (text.startsWith('g-set:')) {
@@ -15,5 +18,5 @@ export function arbiterNamed(text: string): ArbiterModule | Promise<ArbiterModul
   }
   // The module may print. That goes to stderr, because stdout has the command's result.
   Object.assign(console, { log: console.error, info: console.error, debug: console.error });
-  return loadArbiter(text);
+  return loadArbiter(text, folder);
 }

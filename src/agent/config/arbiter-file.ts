@@ -1,4 +1,4 @@
-// Loads an arbiter from the user's file: `--arbiter ./mine.mjs`, `disgover arbiter check ./mine.mjs`.
+// Loads an arbiter from the user's file or package: `--arbiter ./mine.mjs`, `disgover arbiter check ./mine.mjs`.
 
 import { isUtf8 } from 'node:buffer';
 import { execFile } from 'node:child_process';
@@ -9,6 +9,8 @@ import { promisify } from 'node:util';
 import { DisgoverError, quote, quoteThrown, typeName } from '../../base/errors.js';
 import type { Arbiter, DisgoverOptions, SharedArbiter } from '../../index.js';
 import { reasonOf } from '../../io/files/read-file.js';
+import { BUILT_IN_ARBITERS, isPackageName, looksLikePath } from './arbiter-name.js';
+import { fileOfPackage, hookResolution, installFolder } from './module-resolution.js';
 
 /** Possible exports of the file: `arbiter` alone, or all fields that a module in `arbiters/` returns. */
 export type ArbiterModule = Pick<Arbiter, 'arbiter'> &
@@ -22,22 +24,42 @@ const PARTS = ['arbiter', 'arbiterDefaults', 'arbiterAdmission', 'arbiterParts',
  * `arbiterDefaults`. The default export may be an object with these fields, or the arbiter itself.
  * @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`.
  */
-export async function loadArbiter(path: string): Promise<ArbiterModule> {
-  const file = resolve(path);
-  const stats = await stat(file).catch((cause) => {
-    throw loadFailed(path, `cannot be read: ${reasonOf(cause)}`, cause);
-  });
-  if (stats.isDirectory()) throw loadFailed(path, 'is a directory');
+export async function loadArbiter(name: string, folder?: string): Promise<ArbiterModule> {
+  const file = await fileOfArbiter(name, folder);
+  hookResolution();
   const exported: Record<string, unknown> = await import(pathToFileURL(file).href).catch(async (cause) => {
-    throw loadFailed(path, await whyNot(file, cause), cause);
+    throw loadFailed(name, await whyNot(file, cause), cause);
   });
   // A CommonJS module is the default export. One compiled from an ES module has its own `default`.
   const { default: whole } = exported;
   const found = [exported, whole, Object(whole).default].flatMap((value) => arbiterIn(value) ?? []);
   if (found[0] !== undefined) return found[0];
-  const names = Object.keys(exported).filter((name) => name !== 'module.exports');
-  const instead = names.length === 0 ? 'nothing' : names.map((name) => quote(name)).join(', ');
-  throw loadFailed(path, `exports ${instead}: export a function named arbiter`);
+  const names = Object.keys(exported).filter((key) => key !== 'module.exports');
+  const instead = names.length === 0 ? 'nothing' : names.map((key) => quote(key)).join(', ');
+  throw loadFailed(name, `exports ${instead}: export a function named arbiter`);
+}
+
+/**
+ * The file at the path `name`. If there is none, the entry of the package with that name, which is installed for
+ * `folder` or beside disgover. @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`.
+ */
+export async function fileOfArbiter(name: string, folder: string = process.cwd()): Promise<string> {
+  const problem = await stat(resolve(name)).then(
+    (stats) => (stats.isDirectory() ? 'is a directory' : undefined),
+    (cause) => `cannot be read: ${reasonOf(cause)}`,
+  );
+  if (problem === undefined) return resolve(name);
+  if (!isPackageName(name)) throw loadFailed(name, problem);
+  try {
+    const file = fileOfPackage(name, folder) ?? fileOfPackage(name, installFolder);
+    if (file !== undefined) return file;
+  } catch (cause) {
+    throw loadFailed(name, `does not load: ${firstLineOf(cause)}`, cause);
+  }
+  const otherwise = looksLikePath(name)
+    ? `as a file, it ${problem}`
+    : `a node's built-in arbiters are ${BUILT_IN_ARBITERS}`;
+  throw loadFailed(name, `is not installed in ${quote(folder, 256)} or beside disgover; ${otherwise}`);
 }
 
 function arbiterIn(exported: unknown): ArbiterModule | undefined {
@@ -57,9 +79,13 @@ async function whyNot(file: string, error: unknown): Promise<string> {
     return `cannot be run by Node ${process.version}: compile it to .mjs, .cjs or .js`;
   if (/^ERR_IMPORT_(?:ASSERTION|ATTRIBUTE)/.test(code))
     return 'is data: an arbiter is a function in a module';
-  const said = error instanceof Error ? `${error.name}: ${error.message.split('\n')[0]}` : quoteThrown(error);
+  const said = firstLineOf(error);
   const place = error instanceof SyntaxError ? await syntaxErrorIn(file) : undefined;
   return place === undefined ? `does not load: ${said}` : `does not parse: ${place}: ${said}`;
+}
+
+function firstLineOf(error: unknown): string {
+  return error instanceof Error ? `${error.name}: ${error.message.split('\n')[0]}` : quoteThrown(error);
 }
 
 /** The line of a syntax error, which `import()` does not report. Undefined if the file itself parses. */
@@ -74,6 +100,6 @@ async function syntaxErrorIn(file: string): Promise<string | undefined> {
   }
 }
 
-function loadFailed(path: string, detail: string, cause?: unknown): DisgoverError {
-  return new DisgoverError('ARBITER_LOAD_FAILED', `${quote(path)} ${detail}`, { cause });
+function loadFailed(name: string, detail: string, cause?: unknown): DisgoverError {
+  return new DisgoverError('ARBITER_LOAD_FAILED', `${quote(name)} ${detail}`, { cause });
 }

@@ -1,6 +1,7 @@
 // Makes the options of a node apart from its transports and seeds, for the agent and for all commands. Reads
 // the files of the key, the secrets, the certificates and the arbiter.
 
+import { dirname, resolve } from 'node:path';
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { checkNotEmpty, type DisgoverError } from '../../base/errors.js';
 import type { DisgoverOptions } from '../../index.js';
@@ -34,6 +35,10 @@ export async function groupOptions(
   };
   const readPem = (path: string) => readFileBytes(path, 'KEY_FILE_UNREADABLE');
   const { arbiter } = settings;
+  const readArbiter = (text: string) => {
+    const { file } = findings.placeOf('arbiter');
+    return arbiterNamed(text, file && dirname(resolve(file)));
+  };
 
   // The variable overrides `secret_file` from the file, but not from a flag or variable.
   const name = 'DISGOVER_SECRET';
@@ -61,6 +66,6 @@ export async function groupOptions(
     tls: Object.keys(tls).length > 0 ? tls : undefined,
     ...declaredOptions('node', settings),
     ...defined({ identity, secret }),
-    ...(arbiter && (await findings.try('arbiter', () => arbiterNamed(arbiter)))),
+    ...(arbiter && (await findings.try('arbiter', () => readArbiter(arbiter)))),
   };
 }

@@ -216,7 +216,7 @@ export const keys = {
     flag: '--arbiter <arbiter>',
     commands: 'all',
     about:
-      'Decides which of two versions of a contact is kept: `vector-clock`, `last-write-wins`, `g-set:PATH[,leases]`, or your own module, `./FILE`.',
+      'Decides which of two versions of a contact is kept: `vector-clock`, `last-write-wins`, `g-set:PATH[,leases]`, your own module as `./FILE`, or the name of a package.',
     default: '`vector-clock`',
     example: '"last-write-wins"',
   }),

@@ -183,7 +183,7 @@ export const nodeIds: Kind<readonly ContactId[]> = {
   },
 };
 
-/** The name of an arbiter, or the path of its module. */
+/** The name of an arbiter or its package, or the path of its module. */
 export const arbiter: Kind<string> = ofTexts((value, { name, folder }) => {
   const known = checkArbiter(name, value);
   return /^\.{1,2}[/\\]/.test(known) ? resolve(folder, known) : known;

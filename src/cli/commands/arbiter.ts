@@ -39,7 +39,7 @@ export function define(arbiter: Command, { output, interruption }: Context): voi
     .command('check')
     .summary('test whether all nodes agree under an arbiter')
     .description('Tests an arbiter with many contacts, and reports the laws that it breaks.')
-    .argument('<file>', 'a module that exports the arbiter')
+    .argument('<file>', 'a file or a package that exports the arbiter')
     .addOption(flag('--samples <file>', 'a JSON file with contacts of your application', String))
     .addOption(flag('--seed <number>', 'selects the test contacts (default: 1)', parseInteger('--seed', 0)))
     .addOption(flag('--runs <count>', 'sets of contacts to test (default: 200)', parseInteger('--runs', 1)))

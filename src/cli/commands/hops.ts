@@ -10,7 +10,13 @@ import { cellsOf, type HopsOptions } from '../../testing/hops/cells.js';
 import type { Context } from '../context.js';
 import { csvOf, summaryOf } from '../hops/csv.js';
 import { flagOf, parameterFlags, parseList } from '../hops/flags.js';
-import { digestOfArbiter, digestOfProgram, type InputFlags, readLatency } from '../hops/inputs.js';
+import {
+  digestOfArbiter,
+  digestOfProgram,
+  type InputFlags,
+  readLatency,
+  sourceOfArbiter,
+} from '../hops/inputs.js';
 import { units } from '../hops/matrix.js';
 import { memoryOfProcess, planOf } from '../hops/memory.js';
 import { checkWritable, replaceFiles } from '../hops/output-files.js';
@@ -60,8 +66,10 @@ export function define(hops: Command, context: Context): void {
     .addOption(flag('--latency <file>', 'round trips between sites: a CSV matrix or a list of pairs', String))
     .addOption(choiceFlag('--latency-unit <unit>', 'of these round trips (default: ms)', Object.keys(units)))
     .addOption(
-      flag('--arbiter <arbiter>', 'vector-clock (default), last-write-wins, g-set:PATH or ./FILE', (text) =>
-        checkArbiter('--arbiter', text),
+      flag(
+        '--arbiter <arbiter>',
+        'vector-clock (default), last-write-wins, g-set:PATH, ./FILE or PACKAGE',
+        (text) => checkArbiter('--arbiter', text),
       ),
     );
   addParameters('engine');
@@ -85,7 +93,10 @@ async function run(
   );
   const plan = planOf(cells, jobs, memoryOfProcess(), matrix?.length);
   const outputs = [csv, summary, report];
-  const [csvPath, summaryPath, reportPath] = await checkOutputs(outputs, [latency, arbiter]);
+  const [csvPath, summaryPath, reportPath] = await checkOutputs(outputs, [
+    latency,
+    await sourceOfArbiter(arbiter),
+  ]);
   for (const warning of warnings) context.output.notice(`warning: ${warning}`);
 
   const arbiterDigest = await digestOfArbiter(arbiter);

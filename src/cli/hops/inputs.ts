@@ -1,6 +1,8 @@
 // Reads what all cells of a sweep share: the latency matrix, the arbiter, and the program itself.
 
 import { readdir, readFile } from 'node:fs/promises';
+import { fileOfArbiter } from '../../agent/config/arbiter-file.js';
+import { isBuiltInArbiter } from '../../agent/config/arbiter-name.js';
 import { version } from '../../agent/version.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { readFileBytes } from '../../io/files/read-file.js';
@@ -26,9 +28,15 @@ export async function readLatency({ latency, latencyUnit }: InputFlags) {
   return parseMatrix(saved, `--latency ${quote(latency)}`, latencyUnit);
 }
 
-/** Changes with the arbiter's name or file. An arbiter of this package has no file. */
+/** An arbiter of this package has no file. @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`. */
+export async function sourceOfArbiter(arbiter: string | undefined): Promise<string | undefined> {
+  return !arbiter || isBuiltInArbiter(arbiter) ? undefined : fileOfArbiter(arbiter);
+}
+
+/** Changes with the arbiter's name or file. */
 export async function digestOfArbiter(arbiter = ''): Promise<string> {
-  return digestOf(arbiter, await readFile(arbiter).catch(() => ''));
+  const file = await sourceOfArbiter(arbiter);
+  return digestOf(arbiter, file === undefined ? '' : await readFile(file).catch(() => ''));
 }
 
 /** Two builds from a clone have one version, so the code beside the worker counts, too. */
