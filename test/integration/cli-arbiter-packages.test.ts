@@ -70,18 +70,16 @@ describe("a command's arbiter", () => {
   }
 
   const faults: [name: string, message: RegExp][] = [
-    ['g-set', /is not installed in ".+" or beside disgover; .* g-set:PATH/],
-    ['cluster', /is not installed/],
-    ['absent.mjs', /as a file, it cannot be read: ENOENT/],
-    ['@acme/rules/absent', /subpath '\.\/absent' is not defined/],
-    ['unbuilt', /Cannot find module .*out\.js/],
-    ['./typo.mjs', /subpath '\.\/plugins' is not defined/],
+    ['g-set', /BAD_OPTION: .*g-set:PATH.* installed in ".+" or beside disgover, got "g-set"/],
+    ['cluster', /BAD_OPTION: .* got "cluster"/],
+    ['absent.mjs', /ARBITER_LOAD_FAILED: .*ENOENT.*no such package/],
+    ['@acme/rules/absent', /ARBITER_LOAD_FAILED: .*subpath '\.\/absent' is not defined/],
+    ['unbuilt', /ARBITER_LOAD_FAILED: .*Cannot find module .*out\.js/],
+    ['./typo.mjs', /ARBITER_LOAD_FAILED: .*subpath '\.\/plugins' is not defined/],
   ];
   for (const [name, message] of faults) {
     it(`is refused with the cause if it is ${name} @slow`, async () => {
-      expect((await run(`${AGENT} ${name}`)).stderr)
-        .to.include('ARBITER_LOAD_FAILED')
-        .and.match(message);
+      expect((await run(`${AGENT} ${name}`)).stderr).to.match(message);
     });
   }
 });

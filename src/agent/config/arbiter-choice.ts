@@ -3,7 +3,7 @@
 import { gSet } from '../../../arbiters/g-set.js';
 import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
-import { type ArbiterModule, loadArbiter } from './arbiter-file.js';
+import { type ArbiterModule, ArbiterNotInstalled, loadArbiter } from './arbiter-file.js';
 
 /**
  * `text` has passed `checkArbiter`. A package is looked for in `folder`, by default the working directory.
@@ -18,5 +18,5 @@ export function arbiterNamed(text: string, folder?: string): ArbiterModule | Pro
   }
   // The module may print. That goes to stderr, because stdout has the command's result.
   Object.assign(console, { log: console.error, info: console.error, debug: console.error });
-  return loadArbiter(text, folder);
+  return loadArbiter(text, folder).catch((error) => ArbiterNotInstalled.explain(error, text));
 }

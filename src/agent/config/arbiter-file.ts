@@ -19,6 +19,23 @@ export type ArbiterModule = Pick<Arbiter, 'arbiter'> &
 
 const PARTS = ['arbiter', 'arbiterDefaults', 'arbiterAdmission', 'arbiterParts', 'arbiterName'] as const;
 
+/** The name is neither that of a file nor that of an installed package. */
+export class ArbiterNotInstalled extends DisgoverError {
+  readonly places: string;
+
+  constructor(name: string, fileProblem: string, places: string) {
+    super('ARBITER_LOAD_FAILED', `${quote(name)} ${fileProblem}; no such package is installed ${places}`);
+    this.places = places;
+  }
+
+  /** A word that was given for `--arbiter` may also be a misspelling of a built-in arbiter. */
+  static explain(error: unknown, text: string, prefix = ''): never {
+    if (!(error instanceof ArbiterNotInstalled) || looksLikePath(text)) throw error;
+    const known = `${BUILT_IN_ARBITERS}, ./FILE or a package that is installed ${error.places}`;
+    throw new DisgoverError('BAD_OPTION', `${prefix}${known}, got ${quote(text)}`);
+  }
+}
+
 /**
  * Loads an ES module or a CommonJS module. It exports `arbiter` and, if needed, its options, such as
  * `arbiterDefaults`. The default export may be an object with these fields, or the arbiter itself.
@@ -56,10 +73,8 @@ export async function fileOfArbiter(name: string, folder: string = process.cwd()
   } catch (cause) {
     throw loadFailed(name, `does not load: ${firstLineOf(cause)}`, cause);
   }
-  const otherwise = looksLikePath(name)
-    ? `as a file, it ${problem}`
-    : `a node's built-in arbiters are ${BUILT_IN_ARBITERS}`;
-  throw loadFailed(name, `is not installed in ${quote(folder, 256)} or beside disgover; ${otherwise}`);
+  const places = `in ${quote(folder, 256)} or beside disgover`;
+  throw new ArbiterNotInstalled(name, problem, places);
 }
 
 function arbiterIn(exported: unknown): ArbiterModule | undefined {

@@ -1,7 +1,7 @@
 // Reads what all cells of a sweep share: the latency matrix, the arbiter, and the program itself.
 
 import { readdir, readFile } from 'node:fs/promises';
-import { fileOfArbiter } from '../../agent/config/arbiter-file.js';
+import { ArbiterNotInstalled, fileOfArbiter } from '../../agent/config/arbiter-file.js';
 import { isBuiltInArbiter } from '../../agent/config/arbiter-name.js';
 import { version } from '../../agent/version.js';
 import { DisgoverError, quote } from '../../base/errors.js';
@@ -28,9 +28,10 @@ export async function readLatency({ latency, latencyUnit }: InputFlags) {
   return parseMatrix(saved, `--latency ${quote(latency)}`, latencyUnit);
 }
 
-/** An arbiter of this package has no file. @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`. */
+/** An arbiter of this package has no file. @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`, `ERR_BAD_OPTION`. */
 export async function sourceOfArbiter(arbiter: string | undefined): Promise<string | undefined> {
-  return !arbiter || isBuiltInArbiter(arbiter) ? undefined : fileOfArbiter(arbiter);
+  if (!arbiter || isBuiltInArbiter(arbiter)) return undefined;
+  return fileOfArbiter(arbiter).catch((error) => ArbiterNotInstalled.explain(error, arbiter, '--arbiter: '));
 }
 
 /** Changes with the arbiter's name or file. */
