@@ -118,7 +118,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   run('building', process.execPath, [compiler, '-p', 'tsconfig.build.json', '--outDir', fresh]);
   run('pruning the declarations', process.execPath, [pruner, fresh]);
   run('bundling for Node', process.execPath, [bundlers.node, fresh]);
-  run('bundling the fallbacks', process.execPath, [bundlers.fallbacks, join(fresh, 'fallback')]);
+  run('bundling the fallbacks', process.execPath, [bundlers.fallbacks, fresh]);
   // `npx disgover` in a clone needs it.
   chmodSync(join(fresh, 'cli', 'main.js'), 0o755);
 

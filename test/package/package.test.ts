@@ -421,6 +421,22 @@ describe('the package', function () {
     });
   });
 
+  it('works in Jest 28, which does not read `imports`', async () => {
+    const project = join(folder, 'older-jest');
+    await install(tarball, project);
+    const tools = ['jest@28', '@babel/preset-env@7', 'babel-plugin-transform-import-meta@2'];
+    await npm(['install', '--ignore-scripts', ...tools], project);
+    await writeFile(join(project, 'commonjs.json'), sample('jest-config'));
+    const program = `
+      import { Disgover } from 'disgover';
+      import { tcp } from 'disgover/transports/tcp';
+      test('starts', async () => (await Disgover.start({ transport: tcp({ listen: false }) })).close(), 30_000);
+    `;
+    await writeFile(join(project, 'start.test.js'), program);
+    await runNode(['node_modules/jest/bin/jest.js', '--config=commonjs.json'], project);
+    await runNode(['--experimental-vm-modules', 'node_modules/jest/bin/jest.js'], project);
+  });
+
   for (const [version, ...more] of [['1.0.0'], ['2', 'node@24']])
     it(`installs beside @kubernetes/client-node ${version}, and reads a kubeconfig with it`, async () => {
       const project = join(folder, `kubernetes-${version}`);
