@@ -32,6 +32,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   histories: () => import('../test/long-runs/histories/main.js'),
   agent: () => import('./agent/main.js'),
   resolve: () => import('./resolve/main.js'),
+  databases: () => import('./databases/main.js'),
   dns: () => import('./dns/main.js'),
   faults: () => import('../test/long-runs/agent-faults/main.js'),
   finds: () => import('../test/long-runs/find-faults/main.js'),

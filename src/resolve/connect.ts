@@ -7,7 +7,8 @@ import { DisgoverError, quote } from '../base/errors.js';
 import { checkInteger } from '../base/option-checks.js';
 import { Attempts } from './attempts.js';
 import { connected } from './connected.js';
-import type { Endpoint } from './endpoint.js';
+import { DeferredSocket } from './deferred-socket.js';
+import { type Endpoint, portToDial } from './endpoint.js';
 import type { Pools } from './pools.js';
 
 export interface ConnectOptions {
@@ -36,24 +37,44 @@ export type NodeSocket = NodeJS.Process extends { stdin: infer Stream } ? Stream
 const OPTIONS = ['key', 'port', 'tls', 'timeoutMs', 'signal'] satisfies (keyof ConnectOptions)[];
 
 export async function connect(pools: Pools, name: string, options: ConnectOptions): Promise<NodeSocket> {
-  const { key, port, timeoutMs, signal } = checkSignal('connect', options, OPTIONS);
+  return (await opener('connect', pools, name, options)(options.signal)) as NodeSocket;
+}
+
+export function deferredSocket(pools: Pools, name: string, options: ConnectOptions): NodeSocket {
+  const open = opener('socket', pools, name, options);
+  // The hooks of clients are declared with `net.Socket`.
+  return new DeferredSocket(open, pools.runtime, options.signal) as unknown as NodeSocket;
+}
+
+/** Checks the options, and returns the function that tries the endpoints. */
+function opener(
+  method: string,
+  pools: Pools,
+  name: string,
+  options: ConnectOptions,
+): (signal: AbortSignal | undefined) => Promise<Socket> {
+  const { key, port, timeoutMs } = checkSignal(method, options, OPTIONS);
   checkDuration('timeoutMs', timeoutMs);
   if (port !== undefined) checkInteger('port', port, 1, 65_535);
   const attempts = new Attempts(pools, name, key);
-  const socket = await attempts.trace(() =>
-    attempts.connect((endpoint) => open(pools, name, endpoint, options), signal),
-  );
-  attempts.worked();
-  return socket as NodeSocket;
+  return async (signal) => {
+    const socket = await attempts.trace(() =>
+      attempts.connect((endpoint) => openAt(pools, name, endpoint, options, signal), signal),
+    );
+    attempts.worked();
+    return socket;
+  };
 }
 
-function open(
+function openAt(
   { runtime }: Pools,
   name: string,
   endpoint: Endpoint,
-  { tls, timeoutMs, signal, ...options }: ConnectOptions,
+  { tls, timeoutMs, ...options }: ConnectOptions,
+  signal: AbortSignal | undefined,
 ): Promise<Socket> {
-  const { host, port = options.port } = endpoint;
+  const { host } = endpoint;
+  const port = portToDial(endpoint, options.port);
   if (port === undefined)
     throw new DisgoverError('NO_ENDPOINT', `${quote(name)} has no port; pass the option "port"`);
   const socket = tls

@@ -21,11 +21,27 @@ export interface Endpoint {
 /** The parts of an address, as they are written. */
 type Address = readonly [scheme: string | undefined, host: string, port: string | undefined, path: string];
 
-const PORTS = new Map([
+/** A URL of these schemes always has a port, even if it is not written. */
+const WEB_PORTS = new Map([
   ['http', 80],
   ['https', 443],
   ['ws', 80],
   ['wss', 443],
+]);
+/** These are only conventions, so a caller's own default comes first. */
+const USUAL_PORTS = new Map([
+  ['amqp', 5672],
+  ['amqps', 5671],
+  ['mariadb', 3306],
+  ['mongodb', 27_017],
+  ['mqtt', 1883],
+  ['mqtts', 8883],
+  ['mysql', 3306],
+  ['nats', 4222],
+  ['postgres', 5432],
+  ['postgresql', 5432],
+  ['redis', 6379],
+  ['rediss', 6379],
 ]);
 /** A fast path for common addresses, ten times faster than the URL parser. */
 const PLAIN = /^(?:([a-z][a-z0-9+.-]*):\/\/)?([a-z0-9][a-z0-9.-]*)(?::(\d{1,5}))?((?:\/[\w/-]*)?)$/i;
@@ -37,6 +53,15 @@ const SCHEME = /^([a-z][a-z0-9+.-]*):\/\//i;
  * address: falling back to the next source could send clients to the wrong server.
  */
 export function endpointOf(contact: Contact): Endpoint | undefined {
+  return endpointWith(contact, undefined);
+}
+
+/** The port of an endpoint, for a caller that may have its own default. */
+export function portToDial({ contact, port }: Endpoint, defaultPort: number | undefined): number | undefined {
+  return defaultPort === undefined ? port : endpointWith(contact, defaultPort)?.port;
+}
+
+function endpointWith(contact: Contact, defaultPort: number | undefined): Endpoint | undefined {
   const data = Object(contact.data) as Readonly<Record<string, unknown>>;
   // An address with `via` is that of a relay, on another machine.
   const own = [contact.transport].flat().find((one) => one?.via === undefined);
@@ -45,7 +70,12 @@ export function endpointOf(contact: Contact): Endpoint | undefined {
   const [writtenScheme, host, writtenPort, path = ''] = (typeof text === 'string' && read(text)) || [];
   if (host === undefined || !isHost(host)) return undefined;
   const scheme = writtenScheme?.toLowerCase();
-  const port = portOf(writtenPort) ?? portOf(data.port) ?? PORTS.get(scheme ?? '');
+  const port =
+    portOf(writtenPort) ??
+    portOf(data.port) ??
+    WEB_PORTS.get(scheme ?? '') ??
+    defaultPort ??
+    USUAL_PORTS.get(scheme ?? '');
   // Weights have the range of ports, as in SRV records.
   const weight = data.weight === 0 || data.weight === '0' ? 0 : (portOf(data.weight) ?? 1);
   return { ...(scheme && { scheme }), host, ...(port && { port }), path, weight, contact };

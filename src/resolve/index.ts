@@ -5,7 +5,7 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { abortable } from '../base/runtime/abort.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
-import { type ConnectOptions, connect, type NodeSocket } from './connect.js';
+import { type ConnectOptions, connect, deferredSocket, type NodeSocket } from './connect.js';
 import type { Endpoint } from './endpoint.js';
 import { type GrpcModule, type GrpcOptions, registerGrpc } from './grpc.js';
 import {
@@ -49,6 +49,12 @@ export interface Resolver {
   readonly fetch: FetchByName;
   /** An open socket. @throws DisgoverError `ERR_NO_ENDPOINT`; the error of the last endpoint. */
   connect(name: string, options?: ConnectOptions): Promise<NodeSocket>;
+  /**
+   * Like `connect`, but returns at once, for the socket hooks of clients such as `pg`, `ioredis` and `mqtt`. The result is
+   * a stream with the methods of a `net.Socket`. It connects at its first use, and emits `connect`, or `error` and `close`.
+   * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`.
+   */
+  socket(name: string, options?: ConnectOptions): NodeSocket;
   /** For undici: `new Agent().compose(names.interceptor())`. */
   interceptor(options?: InterceptorOptions): Interceptor;
   /** For axios, got and `http.request`. It balances each request, also over kept connections. */
@@ -73,6 +79,7 @@ export function resolver(directory: Directory, options: ResolverOptions = {}): R
     },
     fetch: (input, init) => fetchByName(pools, input, init),
     connect: (name, call = {}) => connect(pools, name, call),
+    socket: (name, call = {}) => deferredSocket(pools, name, call),
     interceptor: (given = {}) => interceptor(pools, given),
     httpAgent: (given = {}) => httpAgent(pools, false, given),
     httpsAgent: (given = {}) => httpAgent(pools, true, given) as HttpsAgent,

@@ -1,7 +1,7 @@
 // What tests need of the machine. Without it, a test is skipped with the reason in its title. In CI it fails.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -33,7 +33,14 @@ export const pathOf = (...programs: string[]): string | undefined =>
 export const chromiumPath =
   process.env.DISGOVER_CHROMIUM || pathOf('chromium', 'chromium-browser', 'google-chrome');
 
-function whyMissing(need: Need): string | undefined {
+/** Debian keeps PostgreSQL's servers off the PATH, in one folder for each version. */
+export function postgresPath(program: string): string | undefined {
+  const folder = '/usr/lib/postgresql';
+  const versions = existsSync(folder) ? readdirSync(folder) : [];
+  return versions.map((version) => join(folder, version, 'bin', program)).find(existsSync) ?? pathOf(program);
+}
+
+export function whyMissing(need: Need): string | undefined {
   if (need === 'namespaces') {
     const isAllowed = spawnSync('unshare', ['--net', '--mount', 'true']).status === 0;
     return isAllowed ? undefined : 'namespaces need root on Linux';
@@ -59,6 +66,7 @@ function hasFromDebian(need: Need): boolean {
   if (need.startsWith('python:')) {
     return spawnSync(debianPython, ['-c', `import ${need.slice('python:'.length)}`]).status === 0;
   }
+  if (need === 'postgres') return postgresPath(need) !== undefined;
   if (need === 'nginx:lua') return existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so');
   return (need === 'chromium' ? chromiumPath : pathOf(need)) !== undefined;
 }
