@@ -1,18 +1,21 @@
 // A set in a contact. Several nodes add members under one id, and a find returns all of them.
 
 import {
+  type Arbiter,
   type Contact,
   canonicalText,
   checkOptionNames,
   DisgoverError,
   described,
+  limits,
   quote,
   type SharedArbiter,
   typeName,
   vectorClock,
 } from '../src/plugin.js';
-import { compose } from './compose.js';
-import { read } from './lib/field-path.js';
+import { boundedUnion, difference, sizeOf } from './lib/bounded-union.js';
+import { type Path, put, read } from './lib/field-path.js';
+import { composeWithin, type FieldRule } from './lib/field-rules.js';
 import { boundsOf, type UnionOptions } from './lib/union-options.js';
 import { union } from './union.js';
 
@@ -27,12 +30,18 @@ export interface GSetOptions extends UnionOptions {
   readonly leases?: boolean;
 }
 
+/** As with the defaults of `union`, an element may take 512 bytes, and the rest of the contact 1,024. */
+const LARGE = { maxEntries: limits.largeSetEntries, maxBytes: limits.largeSetBytes - 1_024, entryBytes: 512 };
+/** `register` adds nothing beyond this size. The margin up to `LARGE` takes the registrations that race. */
+const ADMITTED = { entries: 900, bytes: 28_672 };
+
 /**
- * A set at `path` in `data` to which several hosts add members. `union` merges the set and defines its format
- * and limits. `vectorClock` decides the rest of the contact, including its transport.
+ * A set at `path` in `data` to which several hosts add members. `union` merges the set and defines its format.
+ * `vectorClock` decides the rest of the contact, including its transport. The set takes 900 elements or 28 KiB. With
+ * `maxEntries` or `maxBytes`, it has the bounds of `union` instead.
  *
- * Without `leases` it is a grow-only set (G-Set, Shapiro et al. 2011, §3.3.1). Read such a set with
- * `find(id, { agree: n })`, which merges the sets of several holders.
+ * Without `leases` it is a grow-only set (G-Set, Shapiro et al. 2011, §3.3.1). When it is full, `register`
+ * refuses new elements.
  *
  * `arbiterDefaults` is that of `vectorClock`. It also throws the errors of `union` and `compose` if the set
  * or the rest of the contact is too large.
@@ -46,17 +55,45 @@ export function gSet(options: GSetOptions): SharedArbiter {
   }
   if (typeof leases !== 'boolean')
     throw new DisgoverError('BAD_OPTION', `gSet: leases must be a boolean, got ${typeName(leases)}`);
-  const rules = compose({ rest: vectorClock(), fields: { [`data.${path}`]: union(bounds) } });
-  const description = `g-set ${canonicalText({ path, ...boundsOf(bounds) })}`;
   const place = ['data', ...path.split('.')];
+  // A large set is described by its abridged bounds, which are all that releases up to 0.7 know.
+  const boundedRule = union(bounds);
+  const description = `g-set ${canonicalText({ path, ...boundsOf(bounds) })}`;
+
+  function within(contactBytes: number, rule: FieldRule): Arbiter {
+    const rules = composeWithin(contactBytes, { rest: vectorClock(), fields: { [`data.${path}`]: rule } });
+    return {
+      arbiter: described(rules.arbiter, description),
+      arbiterDefaults(contact, context) {
+        checkPlace(contact, path);
+        return rules.arbiterDefaults(contact, context);
+      },
+    };
+  }
+
+  const bounded = within(limits.contactBytes, boundedRule);
+  const hasBounds = bounds.maxEntries !== undefined || bounds.maxBytes !== undefined;
   return {
-    arbiter: described(rules.arbiter, description),
-    arbiterDefaults(contact, context) {
-      checkPlace(contact, path);
-      return rules.arbiterDefaults(contact, context);
-    },
+    ...(hasBounds ? bounded : asLargeSet(within(limits.largeSetBytes, boundedUnion(LARGE)), bounded, place)),
     ...(leases && { arbiterParts: (contact) => read(contact, place) !== undefined }),
   };
+}
+
+/** Both arbiters keep the smallest hashes, so abridging a large set gives the merge that `abridged` would have made. */
+function asLargeSet(large: Arbiter, abridged: Arbiter, place: Path): Arbiter {
+  large.arbiter.largeSet = {
+    abridged,
+    growsIntoMargin(set, merged) {
+      const { entries, bytes } = sizeOf(read(merged, place));
+      const isInMargin = entries > ADMITTED.entries || bytes > ADMITTED.bytes;
+      return isInMargin && bytes > sizeOf(read(set, place)).bytes;
+    },
+    ownPartOf(contact, others, own) {
+      const foreign = difference(read(others, place), read(own, place));
+      return put(contact, place, difference(read(contact, place), foreign)) as Contact;
+    },
+  };
+  return large;
 }
 
 /** Catches a path that starts with `data.`, as paths of `compose` do. Such a set would never be merged. */

@@ -124,10 +124,10 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
       return signedContact;
     },
 
-    arbiterAdmission(candidate, context) {
+    arbiterAdmission: described((candidate: Contact, context: AdmissionContext) => {
       const read = readSigned(candidate);
       return read instanceof Refusal ? read : admit(candidate, read, context);
-    },
+    }, 'signed'),
   };
 
   function checkNode(node: Identity | undefined): void {

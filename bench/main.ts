@@ -20,6 +20,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   dials: () => import('./dials/main.js'),
   costs: () => import('./costs/main.js'),
   directory: () => import('./directory/main.js'),
+  sets: () => import('./sets/main.js'),
   memory: () => import('./memory/main.js'),
   processes: () => import('../test/long-runs/node-churn/main.js'),
   simulate: () => import('./simulate/main.js'),

@@ -11,7 +11,10 @@ const released = JSON.parse(
 );
 
 /** Names that have become public since, each with the reason why users need it. */
-const addedLimits: Record<string, string> = {};
+const addedLimits: Record<string, string> = {
+  largeSetBytes: 'a find can return this much, and `gSet` sees only what plugins see',
+  largeSetEntries: 'the same for the number of elements',
+};
 const addedCollections: Record<string, string> = {};
 
 const ADVICE = 'keep it private, or say in this test why users need it';

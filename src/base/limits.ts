@@ -11,6 +11,9 @@ export const limits = Object.freeze({
   /** Reserved in a frame of contacts for the other fields. */
   envelopeBytes: 64,
   contactBytes: 3_072,
+  /** A large set: the merge of a `gSet`, which may exceed `contactBytes`, `jsonKeys` and `jsonItems`. */
+  largeSetBytes: 32_768,
+  largeSetEntries: 1_024,
   idBytes: 255,
   groupBytes: 64,
   /** The arbiter's description in HELLO. */

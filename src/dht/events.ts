@@ -12,6 +12,8 @@ export interface RegistrationRefused {
   readonly id: ContactId;
   readonly holder: ContactId;
   readonly code: FaultCode;
+  /** The reason, if this node's own arbiter gives one. */
+  readonly detail?: string;
 }
 
 export interface DisgoverEvents {
@@ -27,7 +29,7 @@ export interface DisgoverEvents {
   equivocation: Equivocation;
   /** A registration of this node lost to another contact: the entity has moved. Call `unregister(own.id)`. */
   displaced: Displacement;
-  /** The node `holder` refuses a registration of this node. Emitted once per registration and code. */
+  /** The node `holder` refuses a registration, once per version and code. If it is this node, nothing was published. */
   registrationRefused: RegistrationRefused;
   /** The arbiter threw or returned an invalid contact. The contact that was already stored is kept. */
   arbiterFault: ArbiterFault;

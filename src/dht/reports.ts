@@ -35,8 +35,7 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not respond at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
   TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
-  SET_FULL:
-    'its set is full, so finds lack elements of this host; split it among several names, or raise maxEntries or maxBytes if its arbiter has them',
+  SET_FULL: 'its set is full, so finds lack elements of this host; split it among several names',
   GUEST: 'its cluster has a control plane, which has not admitted this node',
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
@@ -132,7 +131,10 @@ export class Reports implements Reporter {
     const { id, code } = event;
     this.count('registrationRefused', code);
     const advice = adviceByCode[code] ?? 'see docs/ERRORS.md';
-    const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${advice}`;
+    const detail =
+      event.detail === undefined
+        ? `another node refuses to hold ${quote(id)}, which is registered here: ${advice}`
+        : `the contact for ${quote(id)} is refused: ${event.detail}`;
     const problem = {
       warning: new DisgoverError(code, detail),
       fields: event,

@@ -93,7 +93,7 @@ describe('gSet', () => {
     });
   });
 
-  it('merges any two contacts into one that is not too large', () => {
+  it('with bounds merges any two contacts into one that is not too large', () => {
     const full = (name: string): Contact => ({
       id,
       data: {
@@ -102,7 +102,7 @@ describe('gSet', () => {
       },
     });
     const [a, b] = [full('a'), full('b')];
-    for (const contact of [a, b, merged(a, b)])
+    for (const contact of [a, b, gSet({ path: 'workerNodes', maxEntries: 256 }).arbiter(a, b)])
       expect(EncodedContact.from(contact).bytes.length).to.be.at.most(3_072);
   });
 

@@ -158,6 +158,8 @@ export interface NodesFields {
   readonly beyond?: boolean | undefined;
   readonly unreached?: boolean | undefined;
   readonly mark?: number | undefined;
+  /** Sends `exact` as a large set. */
+  readonly isLarge?: boolean;
   /** Calls `exact` a young merge. */
   readonly isMerge?: boolean | undefined;
 }
@@ -219,14 +221,14 @@ export const frames = {
     ]),
   nodes: (
     requestId: number,
-    { exact, contacts = [], conflicts = [], beyond, unreached, mark, isMerge }: NodesFields = {},
+    { exact, contacts = [], conflicts = [], beyond, unreached, mark, isMerge, isLarge }: NodesFields = {},
   ): Buffer =>
     Buffer.concat([
       u8(0x91),
       u32(requestId),
       exact === undefined
         ? u8(0)
-        : Buffer.concat([u8(1), long(contactBytes(exact.contact)), u32(exact.ttlSeconds)]),
+        : Buffer.concat([u8(isLarge ? 2 : 1), long(contactBytes(exact.contact)), u32(exact.ttlSeconds)]),
       u8(contacts.length),
       ...contacts.map((contact) => long(contactBytes(contact))),
       list(conflicts),

@@ -45,6 +45,8 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
   return {
     options: { k, replicas: k, runtime: { now: () => 0 } },
     self: { contact: own },
+    alarms: { after: unexpected },
+    arbitration: { largeSets: { abridge: (merge) => merge }, hasNoRoomFor: no },
     holder: {
       handleAnnounce,
       handleWithdrawal,

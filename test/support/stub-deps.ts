@@ -62,7 +62,7 @@ export function stubContactsDeps(holder: ContactsStubs): ContactsDeps {
   const { own, now, arbitration, admission, onConflict, onEquivocation } = holder;
   const heard = { conflict: onConflict, equivocation: onEquivocation };
   return {
-    options: { runtime: { now } },
+    options: { runtime: { now, randomBytes: (length) => new Uint8Array(length) } },
     self: { contact: own },
     arbitration,
     admission,

@@ -86,7 +86,9 @@ export function messageOf(vector: MessageVector): Message {
     ...(handedOver !== undefined && { handedOver: (handedOver as Json[]).map(withContact) }),
     ...(word !== undefined && { confirmation: confirmationOf(word as Json) }),
     ...(target !== undefined && { target: targetOf(target as Json) }),
-    ...(exact !== undefined && { exact: withContact(exact as Json) }),
+    ...(exact !== undefined && {
+      exact: { ...exact, contact: EncodedContact.encodeMerge((exact as Json).contact) },
+    }),
   } as unknown as Message;
 }
 

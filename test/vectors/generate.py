@@ -146,7 +146,7 @@ def word(value):
 
 
 def wanted(value):
-    return u32(value['maxAgeMs']) + u16(value['waitMs']) + u8(value['alive'])
+    return u32(value['maxAgeMs']) + u16(value['waitMs']) + u8(value['alive']) + (u8(1) if value.get('readsLargeSet') else b'')
 
 
 def claim_lease(ms):
@@ -260,7 +260,8 @@ def frame(message, ending=NONE):
     if kind == 'nodes':
         exact = u8(0)
         if 'exact' in message:
-            exact = u8(1) + long(contact(message['exact']['contact'])) + u32(message['exact']['ttlSeconds'])
+            found = contact(message['exact']['contact'])
+            exact = u8(2 if len(found) > 3072 else 1) + long(found) + u32(message['exact']['ttlSeconds'])
         near = u8(len(message['contacts'])) + b''.join(long(contact(value)) for value in message['contacts'])
         flags = [(tag, b'') for tag, part in ((1, 'beyond'), (2, 'unreached')) if message.get(part)]
         if 'mark' in message:
@@ -286,6 +287,8 @@ def frame(message, ending=NONE):
             flags.append((14, b''))
         if 'untouchedMs' in message:
             flags.append((15, u32(message['untouchedMs'])))
+        if 'setFull' in message:
+            flags.append((16, b''.join(u16(index) for index in message['setFull'])))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -707,6 +710,9 @@ def frames():
         ('NODES that has withdrawn all', {**NODES, 'withdrewAll': True}),
         ('FIND-NODE of a host that resumes', {**FIND, 'resumes': True}),
         ('NODES of a node that has not voted on a take-over for a minute', {**NODES, 'untouchedMs': 60000}),
+        ('FIND-NODE that reads a large set', {**FIND, 'wanted': {**WANTED, 'readsLargeSet': True}}),
+        ('NODES with a large set', {**NODES, 'exact': {'contact': padded(3073), 'ttlSeconds': 60}, 'copy': {'stamp': 0, 'ageMs': 0, 'isMerge': True, 'silence': 'none'}}),
+        ('NODES whose sets have no room for two announced contacts', {**NODES, 'setFull': [0, 511]}),
         ('NODES of a node that has just voted on a take-over', {**NODES, 'untouchedMs': 0}),
         ('PONG of the owner of a claim', {**PONG, 'contact': ACTOR, 'word': {**WORD, 'isOwner': True}}),
     ]
@@ -844,6 +850,7 @@ def bad_frames():
         ('FIND-NODE with a known node that is cut short', frame(FIND, parts((16, b'abc'))), 'BAD_FRAME', 'request', 2),
         ('FIND-NODE with closing without its flag', frame(FIND, parts((14, b''))), 'BAD_FRAME', 'request', 2),
         ('FIND-NODE with half a claim lease', frame({**FIND, 'announced': [ACTOR]}, parts((15, u8(50)))), 'BAD_FRAME', 'request', 2),
+        ('NODES with a large set of 32,769 bytes', u8(0x91) + u32(2) + u8(2) + u16(32769), 'CONTACT_TOO_LARGE', 'reply', 2),
         ('NODES with an untouched time that is cut short', frame(NODES, parts((15, b'abc'))), 'BAD_FRAME', 'reply', 2),
         ('NODES that is unsure without a reason', frame(NODES, parts((11, b''))), 'BAD_FRAME', 'reply', 2),
         ('NODES with half an index of a contact that is taken over', frame(NODES, parts((13, u16(0) + u8(1)))), 'BAD_FRAME', 'reply', 2),

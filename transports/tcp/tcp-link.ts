@@ -82,7 +82,7 @@ export class TcpLink implements Link {
     // Flush early, so that the peer can start while this side continues (bench: `rpc`). Also, only bytes that
     // the kernel refuses show a slow peer.
     if (this.#outbox.bytes >= limits.linkFlushBytes) this.#flush();
-    const queued = this.#queuedBytes;
+    const queued = this.queuedBytes;
     if (queued < limits.linkPauseBytes) return true;
     if (queued > limits.linkCloseBytes) {
       this.#end({ code: 'SLOW_READER', detail: `${queued} B queued` });
@@ -140,7 +140,7 @@ export class TcpLink implements Link {
     this.#socket.destroy();
   }
 
-  get #queuedBytes(): number {
+  get queuedBytes(): number {
     return this.#socket.writableLength + this.#outbox.bytes;
   }
 
@@ -181,7 +181,7 @@ export class TcpLink implements Link {
       this.#socket.write(block, (error) => {
         if (error) return;
         recycle(block);
-        if (!this.#isStalled || this.#queuedBytes >= limits.linkPauseBytes) return;
+        if (!this.#isStalled || this.queuedBytes >= limits.linkPauseBytes) return;
         this.#isStalled = false;
         this.#continueReading();
       });

@@ -116,6 +116,7 @@ const statuses: Partial<Readonly<Record<FaultCode, number>>> = {
   NOT_CONTROLLER: 409,
   NOT_LEADER: 409,
   SUPERSEDED: 409,
+  SET_FULL: 409,
   RELOAD_FAILED: 409,
   HOSTED_ELSEWHERE: 409,
   REVISION_GONE: 410,

@@ -94,6 +94,8 @@ export interface PutsDeps {
   readonly order: WriteOrder;
   readonly rivals: Rivals;
   readonly preconditions: Preconditions;
+  /** Whether the holders have yet to respond to the last put of the id. */
+  readonly isAnnouncing: (id: ContactId) => boolean;
   readonly find: (id: ContactId, options: FindOptions) => Promise<Contact | undefined>;
 }
 
@@ -119,6 +121,10 @@ export class Puts {
       contact.id === undefined
         ? contactIdOfBytes(this.#deps.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
+    const { order, rows, isAnnouncing } = this.#deps;
+    const given = { ...contact, id };
+    const readSet = this.#readerOfSet(given);
+    let foundSet: Contact | undefined;
     let known: readonly number[] | undefined;
     const outside: Outside = {};
     const mindsOutside = !options.isDeclared && (options.expect !== undefined || options.standby === true);
@@ -127,21 +133,32 @@ export class Puts {
       const isListedLater = options.isDeclared && this.#records.get(id) === undefined;
       if (isListedLater) return Promise.resolve();
       const asking = mindsOutside && this.#askOutside(id, outside);
-      return Promise.all([this.#probe(id, checked, options), this.#learnOwningKey(id), asking]);
+      const reading = readSet?.().then((set) => {
+        foundSet = set;
+      });
+      return Promise.all([this.#probe(id, checked, options), this.#learnOwningKey(id), asking, reading]);
     };
     const write = () => {
       // A client that has given up may have sent its next write to another agent.
       if (known && options.isAbandoned?.() && this.#otherWrites(id).some((stamp) => !known?.includes(stamp)))
         throw new DisgoverError('SUPERSEDED', 'another agent took a write of this id during the first probe');
-      return this.#put({ ...contact, id }, checked, this.#againstOutside(id, outside, options));
+      return this.#put(given, checked, this.#againstOutside(id, outside, options), foundSet);
     };
-    const { order, rows } = this.#deps;
-    const mayWait = checked.checks.length > 0 || rows.rules.isSigned(id) || mindsOutside;
+    const mayWait =
+      checked.checks.length > 0 || rows.rules.isSigned(id) || mindsOutside || readSet !== undefined;
     const { ended, ...registered } = await (mayWait
       ? order.runProbed(id, checked.checks, probe, write)
       : order.run(id, write));
     if (ended.length > 0) await this.#rivals.dropped(ended);
+    // The client's next put may go to another agent, which must find this one's elements at the holders.
+    if (readSet !== undefined) await this.#rivals.until(() => !isAnnouncing(id), HOST_MS);
     return registered;
+  }
+
+  /** A renewal adds no elements, so it need not read its set. */
+  #readerOfSet(given: Given): (() => Promise<Contact | undefined>) | undefined {
+    const read = this.#deps.rows.host.versions.readerOfSet(given);
+    return read && this.#records.get(given.id)?.digest !== digestOf(given) ? read : undefined;
   }
 
   /** As `Registry.setCheck`. */
@@ -210,6 +227,7 @@ export class Puts {
     given: Given,
     checked: Checked,
     options: PutOptions,
+    foundSet: Contact | undefined,
   ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
     const { ttl, standby, isHeartbeat = true, isDeclared } = options;
@@ -228,7 +246,7 @@ export class Puts {
       before?.digest === digest && (isStandby || !this.#rivals.winnerOver({ ...before, isStandby }));
     // A standby and a declared service replace the record, whatever the arbiter prefers.
     const incumbent = isStandby || isDeclared ? undefined : before;
-    const contact = before && isRepeated ? before.contact : this.#versionOf(given, incumbent);
+    const contact = before && isRepeated ? before.contact : this.#versionOf(given, incumbent, foundSet);
     if (before === undefined) this.#rivals.checkOwner(contact);
     const ended = isStandby ? [] : this.#rivals.of(contact);
     for (const rival of ended) this.#checkWins(contact, rival);
@@ -283,16 +301,23 @@ export class Puts {
   }
 
   /** The arbiter's choice between the client's contact and that of the record. */
-  #versionOf(given: Given, before: RegistrationRecord | undefined): EncodedContact {
+  #versionOf(
+    given: Given,
+    before: RegistrationRecord | undefined,
+    foundSet: Contact | undefined,
+  ): EncodedContact {
     const { host } = this.#deps.rows;
     // A waiting standby may have a later version than the listed contact that the client has read.
     const hasStandby = before?.isStandby || this.#rivals.all(given.id).some(({ state }) => state?.isStandby);
     const listed = hasStandby ? this.#deps.rows.directory.find(given.id) : undefined;
     const next = nextVersion(host, listed ? withoutCopiedVersion(host, given, listed.contact) : given);
+    host.versions.check(next, foundSet);
     if (before === undefined) return next;
     // A put replaces this agent's part of a set, also if it has no set any more.
     if (host.isPart(next.contact) || host.isPart(before.contact.contact)) return next;
     const kept = this.#rivals.decide(before.contact, next);
+    // A record that fails its checks is not registered, so the first check has not seen its elements.
+    if (kept.isLarge) host.versions.check(kept, foundSet);
     if (!kept.equals(before.contact)) return kept;
     if (contains(kept.contact, { ...given, transport: kept.contact.transport }) || this.#rivals.isPart(kept))
       return before.contact;

@@ -71,6 +71,11 @@ export class Reconciler {
     contact.forgetParsed();
   }
 
+  isAnnouncing(id: ContactId): boolean {
+    const record = this.#deps.records.get(id);
+    return record !== undefined && this.#announcing.has(record.contact);
+  }
+
   /** The rows or tombstones of an id have changed. */
   review(id: ContactId): void {
     const { records, rivals, rows } = this.#deps;

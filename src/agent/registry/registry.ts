@@ -85,7 +85,8 @@ export class Registry implements RowListener {
     const preconditions = new Preconditions(shared);
     this.#preconditions = preconditions;
     const find = this.find.bind(this);
-    this.#puts = new Puts({ ...shared, preconditions, policy, prober, find });
+    const isAnnouncing = (id: ContactId) => this.#reconciler.isAnnouncing(id);
+    this.#puts = new Puts({ ...shared, preconditions, policy, prober, find, isAnnouncing });
     this.#deletes = new Deletes({ ...shared, preconditions, find });
     this.#maintenance = new AgentMaintenance(shared);
     this.#reconciler = new Reconciler(shared);

@@ -34,9 +34,21 @@ export type ArbiterFunction = {
   countDropped?: (merged: Contact, part: Contact) => number;
   /** Set by `compose`: merges the fields of a restarted node's two contacts, without keeping the rest of the old one. */
   mergeFields?: (earlier: Contact | undefined, latest: Contact) => Contact;
+  /** Set by a `gSet` without bounds, whose merges may exceed the size of a host's contact. */
+  largeSet?: LargeSetRules;
   /** Mistakes in the arbiter's options. A node reports them when it starts. */
   warnings?: readonly string[];
 };
+
+/** What a node needs to know about an arbiter whose merges may be up to `limits.largeSetBytes` long. */
+export interface LargeSetRules {
+  /** The same arbiter with bounds that keep each merge within the size of a host's contact. */
+  readonly abridged: Arbiter;
+  /** Whether `merged` is larger than `set`, and uses the room that is kept free for concurrent registrations. */
+  growsIntoMargin(set: Contact, merged: Contact): boolean;
+  /** The contact without the elements of `others`, except those that `own` has too. */
+  ownPartOf(contact: Contact, others: Contact, own: Contact | undefined): Contact;
+}
 
 /** The second argument of `arbiterDefaults`. */
 export interface RegistrationContext {
@@ -101,8 +113,8 @@ export interface Verdict {
  * Unlike the arbiter, this function may verify signatures, keep state and read the time. It is synchronous
  * and must not throw.
  *
- * A node that cannot be dialled also checks its own registrations with it, as their sender. If the verdict is
- * `isEcho`, the node registers a new version.
+ * A node also checks its own registrations with it, as their sender, and does not publish those that it refuses. If
+ * the verdict is `isEcho`, a node that cannot be dialled registers a new version.
  */
 export type ArbiterAdmission = {
   admit(candidate: Contact, context: AdmissionContext): Verdict | Refusal;

@@ -127,6 +127,9 @@ export interface Link {
   /** True from when `send` returns false until the peer catches up. After 10 s the engine closes the link. */
   readonly isCongested: boolean;
 
+  /** The bytes that wait to be sent, if the link knows. The engine then sends large frames without congesting it. */
+  readonly queuedBytes?: number | undefined;
+
   /** Starts delivering frames. The engine calls it once. Frames that arrive earlier must wait. */
   open(handlers: LinkHandlers): void;
 

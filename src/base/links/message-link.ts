@@ -47,6 +47,10 @@ export class MessageLink implements Link {
     return this.#carrier.bufferedAmount >= limits.linkPauseBytes;
   }
 
+  get queuedBytes(): number {
+    return this.#carrier.bufferedAmount;
+  }
+
   open(handlers: LinkHandlers): void {
     this.#handlers = handlers;
     microtask(() => this.continueReading());

@@ -3,7 +3,7 @@
 import type { Runtime } from '../contracts/runtime.js';
 
 /** Uniform in [0, 1), from 32 random bits. */
-export function randomFraction(runtime: Runtime): number {
+export function randomFraction(runtime: Pick<Runtime, 'randomBytes'>): number {
   // A DataView would move the bytes off the heap, which is slower than this loop.
   const bytes = runtime.randomBytes(4);
   let word = 0;

@@ -13,9 +13,11 @@ import {
   canonicalJson,
   canonicalJsonWithout,
   copyOfJson,
+  hasTooManyEntries,
   isSameJson,
   parseCanonicalJson,
   parseJson,
+  parseLargeJson,
 } from './json.js';
 import { copyOf, internedCopyOf, keptCopyOf, lastingCopyOf } from './slab.js';
 
@@ -25,7 +27,15 @@ const WITHOUT_ID: readonly string[] = Object.freeze(['id']);
 const WITHOUT_ID_AND_TRANSPORT: readonly string[] = Object.freeze(['id', 'transport']);
 
 /** The buffer in which contacts are encoded. */
-const scratch = new Uint8Array(limits.contactBytes);
+const scratch = new Uint8Array(limits.largeSetBytes);
+
+interface Bounds {
+  readonly maxBytes: number;
+  readonly maxEntries: number;
+}
+
+const CONTACT: Bounds = { maxBytes: limits.contactBytes, maxEntries: limits.jsonKeys };
+const LARGE_SET: Bounds = { maxBytes: limits.largeSetBytes, maxEntries: limits.largeSetEntries };
 
 /** Returns the given object from its constructor, so that a subclass adds private fields to that object. */
 class Carrier {
@@ -62,12 +72,13 @@ class ParsedHere extends Carrier {
 
 /**
  * CANONICAL: this process encoded the bytes. KEPT: `keep` has moved them. SHARED: the object is interned.
- * PINNED: the parsed form stays.
+ * PINNED: the parsed form stays. LARGE: see `isLarge`.
  */
 const CANONICAL = 1;
 const KEPT = 2;
 const SHARED = 4;
 const PINNED = 8;
+const LARGE = 16;
 
 export class EncodedContact {
   /** The content never changes, but `keep` replaces the array. */
@@ -102,6 +113,18 @@ export class EncodedContact {
     return new EncodedContact(bytes, isShared);
   }
 
+  /** Like `ofBytes`, for a large set. */
+  static ofLargeSet(bytes: Uint8Array): EncodedContact {
+    const contact = new EncodedContact(bytes);
+    contact.#marks = LARGE;
+    return contact;
+  }
+
+  /** Whether this is a merge beyond the limits of a host's contact; see `dht/contacts/large-sets.ts`. */
+  get isLarge(): boolean {
+    return (this.#marks & LARGE) > 0;
+  }
+
   /** This object, or a copy if it is interned. `lifetimeSeconds` may be set on the result. */
   apart(): EncodedContact {
     return this.isShared ? new EncodedContact(this.bytes) : this;
@@ -114,36 +137,53 @@ export class EncodedContact {
 
   /** Validates a contact and encodes it canonically. */
   static encode(contact: unknown): EncodedContact | Refusal {
+    return EncodedContact.#encodeWithin(CONTACT, contact);
+  }
+
+  /** Like `encode`, but the contact may be a large set. */
+  static encodeMerge(contact: unknown): EncodedContact | Refusal {
+    const encoded = EncodedContact.#encodeWithin(LARGE_SET, contact);
+    if (encoded instanceof Refusal) return encoded;
+    if (encoded.bytes.length > limits.contactBytes || hasTooManyEntries(contact)) encoded.#marks |= LARGE;
+    return encoded;
+  }
+
+  static #encodeWithin({ maxBytes, maxEntries }: Bounds, contact: unknown): EncodedContact | Refusal {
     if (typeof contact !== 'object' || contact === null) {
       return new Refusal('BAD_CONTACT', `expected object, got ${typeName(contact)}`);
     }
     const encodedBefore = ParsedHere.encodedOf(contact);
     if (encodedBefore !== undefined) return encodedBefore;
-    const json = canonicalJsonWithout(WITHOUT_ID, contact);
+    const json = canonicalJsonWithout(WITHOUT_ID, contact, maxEntries);
     if (json instanceof Refusal) return json;
     if (!Object.hasOwn(contact, 'id')) return new Refusal('BAD_CONTACT', 'id is missing');
     const fields = contact as Contact;
     const id = checkContactId(fields.id);
     if (id instanceof Refusal) return id;
-    return checkTransport(fields.transport) ?? EncodedContact.ofCanonical(id, json, fields.data);
+    return checkTransport(fields.transport) ?? EncodedContact.ofCanonical(id, json, fields.data, maxBytes);
   }
 
   /** Like `encode`, but replaces the id and omits the transport. */
   static encodeEntity(id: ContactId, contact: object): EncodedContact | Refusal {
-    const json = canonicalJsonWithout(WITHOUT_ID_AND_TRANSPORT, contact);
+    const json = canonicalJsonWithout(WITHOUT_ID_AND_TRANSPORT, contact, CONTACT.maxEntries);
     return json instanceof Refusal ? json : EncodedContact.ofCanonical(id, json, (contact as Contact).data);
   }
 
   /** Encodes fields that `encode` has written as JSON, without validating them again. `data` is for messages. */
-  static ofCanonical(id: ContactId, json: string, data?: unknown): EncodedContact | Refusal {
+  static ofCanonical(
+    id: ContactId,
+    json: string,
+    data?: unknown,
+    maxBytes = CONTACT.maxBytes,
+  ): EncodedContact | Refusal {
     const idBytes = bytesOfContactId(id);
     scratch[0] = idBytes.length;
     scratch.set(idBytes, 1);
     const fieldsAt = 1 + idBytes.length;
     const fieldsEnd = json === '{}' ? fieldsAt : utf8Into(json, scratch, fieldsAt);
-    if (fieldsEnd === undefined || fieldsEnd > limits.contactBytes) {
+    if (fieldsEnd === undefined || fieldsEnd > maxBytes) {
       const length = fieldsAt + utf8(json).length;
-      return new Refusal('CONTACT_TOO_LARGE', `${length} B > ${limits.contactBytes} B${sizeOfData(data)}`);
+      return new Refusal('CONTACT_TOO_LARGE', `${length} B > ${maxBytes} B${sizeOfData(data)}`);
     }
     const encoded = new EncodedContact(copyOf(scratch, 0, fieldsEnd));
     encoded.#id = id;
@@ -251,7 +291,7 @@ export class EncodedContact {
   equals(other: EncodedContact): boolean {
     if (equalBytes(this.bytes, other.bytes)) return true;
     if ((this.#marks & other.#marks & CANONICAL) > 0) return false;
-    if (this.id !== other.id) return false;
+    if (this.id !== other.id || this.isLarge !== other.isLarge) return false;
     const own = this.parse();
     const theirs = other.parse();
     return !(own instanceof Refusal || theirs instanceof Refusal) && isSameJson(own, theirs);
@@ -269,7 +309,7 @@ export class EncodedContact {
 function parseContact(encoded: EncodedContact): Contact | Refusal {
   const json = encoded.bytes.subarray(1 + (encoded.bytes[0] as number));
   if (json.length === 0) return ParsedHere.contactOf(encoded, {});
-  const fields = parseJson(json);
+  const fields = encoded.isLarge ? parseLargeJson(json) : parseJson(json);
   if (fields instanceof Refusal) return fields;
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields)) {
     return new Refusal('BAD_CONTACT', `expected object, got ${typeName(fields)}`);

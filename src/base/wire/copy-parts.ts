@@ -72,17 +72,22 @@ export function readOrigin(reader: ByteReader): Origin {
   return { stamp: readStamp(reader), host: readHost(reader) };
 }
 
-export function writeFreshness(to: ByteWriter, { maxAgeMs, waitMs, alive }: Freshness): ByteWriter {
-  return to.u32(Math.min(maxAgeMs, ANY_AGE)).u16(waitMs).u8(Number(alive));
+export function writeFreshness(
+  to: ByteWriter,
+  { maxAgeMs, waitMs, alive, readsLargeSet }: Freshness,
+): ByteWriter {
+  to.u32(Math.min(maxAgeMs, ANY_AGE)).u16(waitMs).u8(Number(alive));
+  return readsLargeSet ? to.u8(1) : to;
 }
 
 export function readFreshness(reader: ByteReader): Freshness {
   const maxAgeMs = reader.u32('max age');
-  return {
+  const freshness = {
     maxAgeMs: maxAgeMs === ANY_AGE ? Infinity : maxAgeMs,
     waitMs: reader.u16('wait'),
     alive: reader.u8('alive') === 1,
   };
+  return reader.bytes[reader.at] === 1 ? { ...freshness, readsLargeSet: true } : freshness;
 }
 
 export function writeFacts(to: ByteWriter, facts: CopyFacts): ByteWriter {

@@ -16,19 +16,31 @@ const AS_IT_IS = /^[ !#-[\]-~]*$/;
 const keysWritten = new Map<string, string>();
 const FORBIDDEN: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
 
+/** The state of one call that writes JSON. */
+interface Writing {
+  /** The objects that contain the current value. */
+  readonly above: object[];
+  /** The most keys of an object, or items of an array. */
+  readonly maxEntries: number;
+}
+
 /**
  * The canonical JSON of a value (RFC 8785): sorted keys, no white space, ECMAScript's numbers and strings.
  * Undefined properties are omitted. Other values that JSON would silently drop or change are refused.
  */
 export function canonicalJson(value: unknown): string | Refusal {
-  return refusalOf(() => write(value, '', 0, []));
+  return refusalOf(() => write(value, '', 0, { above: [], maxEntries: limits.largeSetEntries }));
 }
 
 /** The canonical JSON of an object without the `omitted` keys, such as a contact without its id. */
-export function canonicalJsonWithout(omitted: readonly string[], object: object): string | Refusal {
+export function canonicalJsonWithout(
+  omitted: readonly string[],
+  object: object,
+  maxEntries: number = limits.largeSetEntries,
+): string | Refusal {
   return refusalOf(() => {
     if (Array.isArray(object)) throw new Refusal('BAD_CONTACT', 'expected object, got array');
-    const text = writeObject(object, '', 0, [object], omitted);
+    const text = writeObject(object, '', 0, { above: [object], maxEntries }, omitted);
     checkNoProxy(object);
     return text;
   });
@@ -73,7 +85,24 @@ export function parseJson(bytes: Uint8Array): unknown | Refusal {
   return value;
 }
 
-function readJson(bytes: Uint8Array): unknown | Refusal {
+/** A find gets the same large set from several holders in a row. */
+let lastLargeSet: { readonly bytes: Uint8Array; readonly value: unknown } | undefined;
+
+/** Like `parseJson`, with the limits of a large set. The bytes must not change afterwards. */
+export function parseLargeJson(bytes: Uint8Array): unknown | Refusal {
+  if (lastLargeSet === undefined || !equalBytes(lastLargeSet.bytes, bytes))
+    lastLargeSet = { bytes, value: readJson(bytes, limits.largeSetEntries) };
+  return lastLargeSet.value;
+}
+
+/** Whether some object or array in a JSON value has more entries than a host's contact may have. */
+export function hasTooManyEntries(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  const entries = Object.values(value);
+  return entries.length > limits.jsonKeys || entries.some(hasTooManyEntries);
+}
+
+function readJson(bytes: Uint8Array, maxEntries: number = limits.jsonKeys): unknown | Refusal {
   let text: string;
   try {
     text = textOf(bytes);
@@ -90,7 +119,7 @@ function readJson(bytes: Uint8Array): unknown | Refusal {
   const isCanonical = text.length <= limits.contactBytes && JSON.stringify(value) === text;
   const duplicate = isCanonical ? undefined : duplicateKey(text);
   if (duplicate !== undefined) return new Refusal('DUPLICATE_KEY', duplicate);
-  return refusalOf(() => freezeChecked(value, '', 0)) ?? value;
+  return refusalOf(() => freezeChecked(value, '', 0, maxEntries)) ?? value;
 }
 
 function refusalOf<Result>(run: () => Result): Result | Refusal {
@@ -103,7 +132,7 @@ function refusalOf<Result>(run: () => Result): Result | Refusal {
   }
 }
 
-function write(value: unknown, path: string, depth: number, above: object[]): string {
+function write(value: unknown, path: string, depth: number, writing: Writing): string {
   switch (typeof value) {
     case 'string':
       if (value.length <= limits.jsonStringBytes && AS_IT_IS.test(value)) return `"${value}"`;
@@ -116,15 +145,15 @@ function write(value: unknown, path: string, depth: number, above: object[]): st
       return value ? 'true' : 'false';
     case 'object':
       if (value === null) return 'null';
-      if (above.includes(value)) throw new Refusal('NOT_SERIALIZABLE', `cycle at ${shown(path)}`);
+      if (writing.above.includes(value)) throw new Refusal('NOT_SERIALIZABLE', `cycle at ${shown(path)}`);
       checkDepth(depth + 1, path);
-      above.push(value);
+      writing.above.push(value);
       try {
         return Array.isArray(value)
-          ? writeArray(value, path, depth, above)
-          : writeObject(value, path, depth, above);
+          ? writeArray(value, path, depth, writing)
+          : writeObject(value, path, depth, writing);
       } finally {
-        above.pop();
+        writing.above.pop();
       }
     default:
       throw new Refusal(
@@ -134,15 +163,15 @@ function write(value: unknown, path: string, depth: number, above: object[]): st
   }
 }
 
-function writeArray(items: readonly unknown[], path: string, depth: number, above: object[]): string {
-  checkCount(items.length, limits.jsonItems, 'items', path);
+function writeArray(items: readonly unknown[], path: string, depth: number, writing: Writing): string {
+  checkCount(items.length, writing.maxEntries, 'items', path);
   // In each realm, `Array.prototype` is itself an array. The prototype of a subclass is not.
   const isPlain = Array.isArray(Object.getPrototypeOf(items)) && Object.keys(items).length === items.length;
   if (!isPlain) throw new Refusal('NOT_PLAIN', `${shown(path)} is not a plain array`);
   let text = '[';
   for (let i = 0; i < items.length; i++) {
     if (i > 0) text += ',';
-    text += write(plainValue(items, String(i), path), `${path}[${i}]`, depth + 1, above);
+    text += write(plainValue(items, String(i), path), `${path}[${i}]`, depth + 1, writing);
   }
   return `${text}]`;
 }
@@ -151,7 +180,7 @@ function writeObject(
   value: object,
   path: string,
   depth: number,
-  above: object[],
+  writing: Writing,
   omitted: readonly string[] = NOTHING,
 ): string {
   checkPlain(value, path);
@@ -161,13 +190,13 @@ function writeObject(
   for (const key of omitted) plainValue(value, key, path);
   const all = Object.keys(value);
   const keys = omitted.length === 0 ? all : all.filter((key) => !omitted.includes(key));
-  checkCount(keys.length, limits.jsonKeys, 'keys', path);
+  checkCount(keys.length, writing.maxEntries, 'keys', path);
   let text = '';
   for (const key of keys.sort()) {
     const name = textOfKey(key, path);
     const property = plainValue(value, key, path);
     if (property === undefined) continue;
-    text += `${text === '' ? '' : ','}${name}:${write(property, within(path, key), depth + 1, above)}`;
+    text += `${text === '' ? '' : ','}${name}:${write(property, within(path, key), depth + 1, writing)}`;
   }
   return `{${text}}`;
 }
@@ -219,20 +248,20 @@ function freeze(value: unknown): unknown {
   return Object.freeze(value);
 }
 
-function freezeChecked(value: unknown, path: string, depth: number): void {
+function freezeChecked(value: unknown, path: string, depth: number, maxEntries: number): void {
   if (typeof value === 'string') return checkString(value, path);
   if (typeof value === 'number') return checkNumber(value, path);
   if (typeof value !== 'object' || value === null) return;
   checkDepth(depth + 1, path);
   if (Array.isArray(value)) {
-    checkCount(value.length, limits.jsonItems, 'items', path);
-    for (let i = 0; i < value.length; i++) freezeChecked(value[i], `${path}[${i}]`, depth + 1);
+    checkCount(value.length, maxEntries, 'items', path);
+    for (let i = 0; i < value.length; i++) freezeChecked(value[i], `${path}[${i}]`, depth + 1, maxEntries);
   } else {
     const entries = Object.entries(value);
-    checkCount(entries.length, limits.jsonKeys, 'keys', path);
+    checkCount(entries.length, maxEntries, 'keys', path);
     for (const [key, item] of entries) {
       checkKey(key, path);
-      freezeChecked(item, within(path, key), depth + 1);
+      freezeChecked(item, within(path, key), depth + 1, maxEntries);
     }
   }
   Object.freeze(value);

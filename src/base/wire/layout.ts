@@ -73,7 +73,11 @@ export const NodesPart = {
   takenOver: 13,
   withdrewAll: 14,
   untouchedMs: 15,
+  setFull: 16,
 } as const;
+
+/** The byte before a contact is 0 if it is absent, and 1 if it is present. The `exact` of NODES may also have this. */
+export const LARGE_SET = 2;
 
 /** The tags of extension parts. disgover's own extensions use those below 64. */
 export const extensionTags = { first: 32, last: 127 } as const;

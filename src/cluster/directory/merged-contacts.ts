@@ -54,6 +54,8 @@ export class MergedContacts {
   /** Created at the first read in order. */
   #order: IdOrder | undefined;
   #size = 0;
+  /** The contacts that each large set was merged from. */
+  readonly #partsOf = new WeakMap<EncodedContact, readonly EncodedContact[]>();
 
   constructor(rules: MergeRules) {
     this.#rules = rules;
@@ -115,7 +117,7 @@ export class MergedContacts {
       if (entry.origins.length === 0) this.#entries.delete(id);
       else this.#entries.set(id, entry);
       const before = entry.contact;
-      const contact = this.#merge(id);
+      const contact = this.#merge(id, before);
       entry.contact = contact;
       this.#size += Number(contact !== undefined) - Number(before !== undefined);
       if ((known !== undefined) !== entry.origins.length > 0) this.#order?.change(id);
@@ -125,12 +127,43 @@ export class MergedContacts {
     return changes;
   }
 
-  #merge(id: ContactId): EncodedContact | undefined {
-    let merged: EncodedContact | undefined;
-    for (const { status, contact } of this.listings(id))
-      if (status === 'counts')
-        merged = merged === undefined ? contact : this.#rules.arbitrate(merged, contact);
+  /**
+   * Merges the rows one by one, since the result of a custom arbiter may depend on the order. That of a large set does
+   * not, and each of its merges takes a millisecond. So it is extended if it has lost no row, and else merged in halves.
+   */
+  #merge(id: ContactId, before: EncodedContact | undefined): EncodedContact | undefined {
+    const parts: EncodedContact[] = [];
+    for (const { status, contact } of this.listings(id)) if (status === 'counts') parts.push(contact);
+    if (parts.length < 2) return parts[0];
+    const merged = (before && this.#extend(before, parts)) ?? this.#mergeAll(parts);
+    if (merged.isLarge) this.#partsOf.set(merged, parts);
     return merged;
+  }
+
+  /** `undefined` unless `set` is a large set that was merged from some of the parts. */
+  #extend(set: EncodedContact, parts: readonly EncodedContact[]): EncodedContact | undefined {
+    const earlier = this.#partsOf.get(set);
+    if (earlier === undefined) return undefined;
+    const added = new Set(parts);
+    return earlier.every((part) => added.delete(part)) ? this.#addInHalves(set, [...added]) : undefined;
+  }
+
+  #mergeAll(parts: readonly EncodedContact[]): EncodedContact {
+    let merged = parts[0] as EncodedContact;
+    let next = 1;
+    while (next < parts.length && !merged.isLarge)
+      merged = this.#rules.arbitrate(merged, parts[next++] as EncodedContact);
+    return this.#addInHalves(merged, parts.slice(next));
+  }
+
+  #addInHalves(set: EncodedContact, parts: readonly EncodedContact[]): EncodedContact {
+    return parts.length === 0 ? set : this.#rules.arbitrate(set, this.#mergeInHalves(parts));
+  }
+
+  #mergeInHalves(parts: readonly EncodedContact[]): EncodedContact {
+    if (parts.length === 1) return parts[0] as EncodedContact;
+    const half = Math.ceil(parts.length / 2);
+    return this.#addInHalves(this.#mergeInHalves(parts.slice(0, half)), parts.slice(half));
   }
 }
 

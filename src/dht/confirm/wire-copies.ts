@@ -14,7 +14,8 @@ const UNCONFIRMED_TTL = 0;
 
 /** Converts a stored copy to its form in a FIND-NODE response, in which times are relative to `now`. */
 export function copyToWire(copy: Copy, now: number): Exact {
-  const { contact, expiresAt, status, stamp, host, leaseMs, isMerge = false, silent } = copy;
+  const { contact, expiresAt, status, stamp, host, leaseMs, silent } = copy;
+  const isMerge = copy.isMerge || contact.isLarge;
   const silence = silent === undefined ? 'none' : SILENCE_ON_WIRE[silent];
   const facts = { stamp, host, leaseMs, ageMs: ageToSend(copy, now), isMerge, silence };
   const remainingMs = Math.min(Math.max(0, expiresAt - now), limits.registrationMs);
@@ -45,7 +46,7 @@ export function copyFromWire(
     leaseMs: facts.leaseMs,
     silent: whichHostWasSilent(facts),
   };
-  return facts.isMerge ? asMerge(copy) : copy;
+  return facts.isMerge || contact.isLarge ? asMerge(copy) : copy;
 }
 
 /**

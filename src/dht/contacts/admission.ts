@@ -1,8 +1,9 @@
 // Calls the user's `arbiterAdmission` safely. It screens each remote contact before the arbiter sees it.
 
+import { descriptionOf } from '../../base/arbiter/described.js';
 import { admissionFor } from '../../base/arbiter/rules.js';
 import type { AdmissionContext, ArbiterAdmission, Verdict } from '../../base/contracts/arbiter.js';
-import { quoteThrown, Refusal, typeName } from '../../base/errors.js';
+import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/errors.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type ArbiterFault, faultOf } from './arbitrate.js';
 
@@ -11,6 +12,9 @@ export interface Circumstances extends Omit<AdmissionContext, 'now' | 'known'> {
   /** The version of the id that this node already has, even if it is withdrawn. */
   readonly known: EncodedContact | undefined;
 }
+
+/** These refusals depend on what a node knows or on its load, so only the holders can decide them. */
+const LEFT_TO_HOLDERS: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ', 'RATE_LIMITED']);
 
 export class Admission {
   // The admission functions that have verified an owner's signature. At most one per configured id prefix.
@@ -36,6 +40,20 @@ export class Admission {
    */
   isSigned(id: string): boolean {
     return this.#signatureCheckers.has(admissionFor(this.#admit, id));
+  }
+
+  /** The refusal that holders would give a contact of this node, whose id is `self`. */
+  refusalOfOwn(
+    contact: EncodedContact,
+    known: EncodedContact | undefined,
+    self: string,
+  ): Refusal | undefined {
+    const admit = admissionFor(this.#admit, contact.id);
+    // `signed()` would only verify the signature that it has just made.
+    if (admit === undefined || descriptionOf(admit) === 'signed') return undefined;
+    const arrival = { from: self, isAnnounced: true, isFromHost: true, isWithdrawal: false };
+    const verdict = this.ask(contact, { known, ...arrival });
+    return verdict instanceof Refusal && !LEFT_TO_HOLDERS.has(verdict.code) ? verdict : undefined;
   }
 
   /**

@@ -8,6 +8,7 @@ import type { Contact } from '../../base/contracts/contact.js';
 import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/errors.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { LargeSets } from './large-sets.js';
 
 export interface ArbiterFault {
   readonly code: FaultCode;
@@ -38,6 +39,7 @@ interface ArbiterState {
 }
 
 export class Arbitration {
+  readonly largeSets: LargeSets;
   readonly #arbiter: ArbiterFunction;
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
@@ -56,6 +58,7 @@ export class Arbitration {
     this.#onUndeclaredSet = onUndeclaredSet;
     this.#isLeasedSet = isLeasedSet;
     this.#arbiter = arbiter;
+    this.largeSets = new LargeSets(arbiter);
     this.#now = now;
     this.#onFault = onFault;
   }
@@ -80,7 +83,7 @@ export class Arbitration {
   decideAfterRestart(earlier: EncodedContact, latest: EncodedContact): EncodedContact {
     const state = this.#stateFor(latest.id);
     if (this.#now() < state.pausedUntil) return earlier;
-    return this.#callArbiter(state, earlier, latest, state.arbiter.mergeFields);
+    return this.largeSets.fit(this.#callArbiter(state, earlier, latest, state.arbiter.mergeFields));
   }
 
   /** Whether the two contacts differ, and the arbiter picks `stored` without merging anything into it. */
@@ -101,6 +104,11 @@ export class Arbitration {
   isSet(contact: EncodedContact): boolean {
     const { arbiter, mayMerge } = this.#stateFor(contact.id);
     return this.isLeasedSet(contact) || (mayMerge && isSetOf(arbiter, contact.contact));
+  }
+
+  /** Whether the arbiter declares the contact a set, and its elements have no leases. */
+  isGrowOnlySet(contact: EncodedContact): boolean {
+    return this.isSet(contact) && !this.isLeasedSet(contact);
   }
 
   /**
@@ -181,7 +189,7 @@ export class Arbitration {
     incumbent: EncodedContact | undefined,
     candidate: EncodedContact,
   ): EncodedContact {
-    const encoded = encodeResult(result, candidate);
+    const encoded = encodeResult(result, candidate, state.arbiter.largeSet !== undefined);
     if (encoded instanceof Refusal) return this.#recordFault(state, encoded, incumbent, candidate);
     if (incumbent?.equals(encoded)) return this.#recordSuccess(state, incumbent);
     if (candidate.equals(encoded)) return this.#recordSuccess(state, candidate);
@@ -245,7 +253,11 @@ export function faultOf(
 }
 
 /** Encodes the arbiter's result. Catches errors, since reading it may run a getter or a Proxy trap. */
-function encodeResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
+function encodeResult(
+  result: unknown,
+  candidate: EncodedContact,
+  mayBeLarge = false,
+): EncodedContact | Refusal {
   try {
     if (isThenable(result)) {
       // The arbiter must not be async. If it is, catch its rejection, which would otherwise end the process.
@@ -254,7 +266,7 @@ function encodeResult(result: unknown, candidate: EncodedContact): EncodedContac
     }
     if (typeof result !== 'object' || result === null)
       return new Refusal('ARBITER_BAD_RESULT', `expected a contact, got ${typeName(result)}`);
-    const encoded = EncodedContact.encode(result);
+    const encoded = mayBeLarge ? EncodedContact.encodeMerge(result) : EncodedContact.encode(result);
     if (encoded instanceof Refusal) {
       const Kind = encoded.code === 'CONTACT_TOO_LARGE' ? ResultTooLarge : Refusal;
       return new Kind('ARBITER_BAD_RESULT', `${encoded.code}: ${encoded.detail}`);

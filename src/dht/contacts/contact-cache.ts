@@ -11,10 +11,11 @@ import type { Copy } from './copy.js';
 
 export class ContactCache {
   readonly #now: () => number;
-  // The option `max` would allocate all slots at once, so the entries are counted as sizes.
+  // The option `max` would allocate all slots at once, so the entries are counted as sizes. A large set counts
+  // as the number of contacts that its bytes would fill.
   readonly #found = new LRUCache<ContactId, { readonly copy: Copy; servedUntil: number }>({
     maxSize: limits.cacheEntries,
-    sizeCalculation: () => 1,
+    sizeCalculation: ({ copy }) => Math.ceil(copy.contact.bytes.length / limits.contactBytes),
   });
   // The negative cache: when each id was not found.
   readonly #notFound = new LatestMap<ContactId, number>(limits.misses);

@@ -33,7 +33,10 @@ export interface ContactEvents {
 }
 
 export interface ContactsDeps {
-  readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'>; readonly heldBytes?: number };
+  readonly options: {
+    readonly runtime: Pick<Runtime, 'now' | 'wallClock' | 'randomBytes'>;
+    readonly heldBytes?: number;
+  };
   readonly self: { readonly contact: EncodedContact };
   readonly arbitration: Arbitration;
   /** Screens each remote contact before the arbiter sees it. Default: all are admitted. */

@@ -18,7 +18,8 @@ interface PackedCopy extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'>
   seenAt: number | undefined;
   bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
-  readonly isMerge: boolean | undefined;
+  /** `undefined` for a host's copy. */
+  readonly merge: 'small' | 'large' | undefined;
   /**
    * The first 31 bits of the XOR distance from the id's key to this node's key. Eviction starts with the largest.
    */
@@ -93,14 +94,22 @@ export class HeldContacts {
     const now = this.#now();
     const copies: Copy[] = [];
     const head = this.#listsById.get(id);
-    const parseCache = head?.isMerge ? this.#parseCacheFor(id) : undefined;
+    const parseCache = head?.merge ? this.#parseCacheFor(id) : undefined;
     for (let entry = head; entry !== undefined; entry = entry.next) {
       if (entry.expiresAt <= now) continue;
-      const contact = parseCache?.get(entry.bytes) ?? EncodedContact.ofBytes(entry.bytes);
+      const contact = parseCache?.get(entry.bytes) ?? contactOf(entry);
       parseCache?.set(entry.bytes, contact);
       copies.push(unpackCopy(entry, contact, now));
     }
     return copies.some(isHostCopy) ? copies : [];
+  }
+
+  /** How many hosts have a copy of the id here, expired ones included. */
+  hostCountOf(id: ContactId): number {
+    let count = 0;
+    for (let entry = this.#listsById.get(id); entry !== undefined; entry = entry.next)
+      if (!entry.merge) count++;
+    return count;
   }
 
   has(contact: EncodedContact): boolean {
@@ -219,7 +228,7 @@ export class HeldContacts {
     // So their bytes count twice.
     const byteFactor = head?.next === undefined ? 1 : 2;
     for (let entry = head; entry !== undefined; entry = entry.next) {
-      if (!entry.isMerge) this.#size += sign;
+      if (!entry.merge) this.#size += sign;
       this.#bytes += sign * (byteFactor * entry.bytes.length + limits.heldEntryOverheadBytes);
     }
   }
@@ -301,12 +310,20 @@ function toLinkedList(
       stamp,
       host,
       leaseMs,
-      isMerge,
+      merge: isMerge ? sizeClassOf(contact) : undefined,
       distance,
       next,
     };
   }
   return next as PackedCopy;
+}
+
+function sizeClassOf({ isLarge }: EncodedContact): PackedCopy['merge'] {
+  return isLarge ? 'large' : 'small';
+}
+
+function contactOf({ bytes, merge }: PackedCopy): EncodedContact {
+  return merge === 'large' ? EncodedContact.ofLargeSet(bytes) : EncodedContact.ofBytes(bytes);
 }
 
 function someInList(head: PackedCopy, matches: (entry: PackedCopy) => boolean): boolean {
@@ -326,11 +343,11 @@ function isSameRegistration(entry: PackedCopy, contact: EncodedContact): boolean
 
 /** Turns a `PackedCopy` into a `Copy`. A merged contact has no host to ask, so it counts as confirmed `now`. */
 function unpackCopy(
-  { lifetimeSeconds, expiresAt, status, seenAt, stamp, host, leaseMs, isMerge }: PackedCopy,
+  { lifetimeSeconds, expiresAt, status, seenAt, stamp, host, leaseMs, merge }: PackedCopy,
   contact: EncodedContact,
   now: number,
 ): Copy {
   contact.lifetimeSeconds = lifetimeSeconds;
-  if (isMerge) return { contact, expiresAt, status: 'confirmed', seenAt: now, stamp, isMerge };
+  if (merge) return { contact, expiresAt, status: 'confirmed', seenAt: now, stamp, isMerge: true };
   return { contact, expiresAt, status, seenAt, stamp, host, leaseMs } as HostCopy;
 }

@@ -42,7 +42,9 @@ export class Screening {
   verdictOn(contact: EncodedContact, arrival: Arrival): Verdict | Refusal {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
-    const { admission, self } = this.#deps;
+    const { admission, arbitration, self } = this.#deps;
+    const tooLarge = contact.isLarge && arbitration.largeSets.refusalOf(contact);
+    if (tooLarge) return tooLarge;
     if (!admission?.appliesTo(contact.id) || contact.id === self.contact.id) return ADMITTED_UNSIGNED;
     const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = arrival;
     const knownVersion = this.#versionShowingOwner(contact.id) ?? arrival.known;

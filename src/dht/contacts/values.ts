@@ -39,7 +39,8 @@ export class Values {
     const sortedCopies = this.#withoutRedundantMerges(copies).toSorted(byRegistrationOrder);
     const contact = this.#decideMemoized(sortedCopies.map((copy) => copy.contact));
     const isLeasedSet = this.#deps.arbitration.isLeasedSet(contact);
-    const winner = sortedCopies.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
+    const isWinner = (copy: Copy) => !copy.isMerge && copy.contact.equals(contact);
+    const winner = contact.isLarge ? undefined : sortedCopies.findLast(isWinner);
     if (winner !== undefined && !this.#isSetOfSeveralHosts(winner, copies)) return winner;
     const expiries = copies.map(({ expiresAt }) => expiresAt);
     return {

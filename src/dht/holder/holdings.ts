@@ -18,6 +18,7 @@ import type { HandoffReceiver } from './handoff-receiver.js';
 export interface HoldingsDeps {
   readonly options: { readonly runtime: Runtime };
   readonly contacts: Contacts;
+  readonly arbitration: Pick<NodeDeps['arbitration'], 'largeSets'>;
 }
 
 /** A scan yields to the event loop after this many ids. */
@@ -61,8 +62,16 @@ export class Holdings {
 
   /** Yields the copies of the ids lazily, so that each is up to date when it is sent. */
   *copiesToSend(ids: Iterable<ContactId>): Iterable<HandedOver> {
-    for (const id of ids)
-      for (const copy of this.copiesOf(id)) yield handedOverOf(copy, this.#deps.options.runtime.now());
+    for (const id of ids) for (const copy of this.copiesOf(id)) yield this.toSend(copy);
+  }
+
+  /** The receiver of a merge fetches the whole set by a find, so an abridged one will do. */
+  toSend(copy: Copy): HandedOver {
+    const { arbitration, options } = this.#deps;
+    const fitted = copy.contact.isLarge
+      ? { ...copy, contact: arbitration.largeSets.abridge(copy.contact) }
+      : copy;
+    return handedOverOf(fitted, options.runtime.now());
   }
 
   /** Visits each id. Returns a promise only if there are so many that the scan must yield to the event loop. */

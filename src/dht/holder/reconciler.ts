@@ -24,7 +24,7 @@ import type { NodesQuery } from '../../net/rpc/client.js';
 import { type Copy, lifetimeMsOf } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
-import { addForReceiver, handedOverOf, sendCopies } from './handoff-frames.js';
+import { addForReceiver, sendCopies } from './handoff-frames.js';
 import { type Holdings, holdersAmong, nodesNear } from './holdings.js';
 import type { ShareSender } from './share-sender.js';
 
@@ -252,6 +252,6 @@ export class Reconciler {
 
   /** Yields the replicas lazily, so that each is up to date when it is sent. */
   *#copiesToSend(ids: Iterable<ContactId>): Iterable<HandedOver> {
-    for (const id of ids) for (const copy of this.#replicasOf(id)) yield handedOverOf(copy, this.#now);
+    for (const id of ids) for (const copy of this.#replicasOf(id)) yield this.#holdings.toSend(copy);
   }
 }

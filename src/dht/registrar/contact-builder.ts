@@ -48,7 +48,7 @@ export class ContactBuilder {
     const id = parseContactId(givenId(input) ?? this.#idFor(input));
     if (id === self.contact.id)
       throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
-    const encoded = this.#encodeWithoutAddress(id, input);
+    const encoded = this.#encodeWithoutAddress(id, this.#ownPartOf(id, input));
     this.#warnOfMisplacedOptions(input);
     const misplaced = misplacedAddress(input);
     if (misplaced !== undefined) this.#deps.reports.warn(misplaced);
@@ -78,7 +78,30 @@ export class ContactBuilder {
     if (!Object.hasOwn(input, 'id')) throw new DisgoverError('BAD_CONTACT', 'id is missing');
     // An address without a type cannot come from a node. `register` ignores it, so it tells no versions apart.
     const ignored = lacksAddressType(input) ? descriptorsOf({ transport: undefined }) : {};
-    return this.#encode({ ...descriptorsOf(input), ...ignored });
+    const properties = { ...descriptorsOf(input), ...ignored };
+    const largeSet = this.#largeSetIn(properties);
+    return largeSet ? this.#deps.arbitration.largeSets.abridge(largeSet) : this.#encode(properties);
+  }
+
+  #largeSetIn(properties: PropertyDescriptorMap): EncodedContact | undefined {
+    const { largeSets } = this.#deps.arbitration;
+    const id: unknown = properties.id?.value;
+    if (typeof id !== 'string' || largeSets.rulesOf(id) === undefined) return undefined;
+    return largeSets.recognize(Object.create(Object.prototype, properties));
+  }
+
+  /**
+   * An application may register a set that it has found, with or without changes. If that is too large for one host, the
+   * elements of the other hosts are left out. A contact counts as found if it has a `transport`.
+   */
+  #ownPartOf(id: ContactId, input: GivenContact): GivenContact {
+    const { arbitration, contacts } = this.#deps;
+    const rules = arbitration.largeSets.rulesOf(id);
+    if (rules === undefined || !Object.hasOwn(input, 'transport')) return input;
+    const found = this.#largeSetIn({ ...descriptorsOf(input), ...descriptorsOf({ id }) });
+    const known = found && contacts.knownSet(id, contacts.cache.incumbent(id)?.contact);
+    if (found === undefined || known === undefined) return input;
+    return rules.ownPartOf(found.contact, known.contact, contacts.registrations.get(id)?.contact);
   }
 
   /**

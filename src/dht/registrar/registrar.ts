@@ -48,6 +48,7 @@ import { SignedRegisterCall } from './calls/signed-register-call.js';
 import { UnregisterCall } from './calls/unregister-call.js';
 import { ContactBuilder } from './contact-builder.js';
 import type { RegistrarDeps } from './deps.js';
+import { Preflight } from './preflight.js';
 import { Publisher } from './publish/publisher.js';
 import { RelayedEntities } from './relayed-entities.js';
 import { RepublishTriggers } from './republish-triggers.js';
@@ -95,7 +96,8 @@ export class Registrar {
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
     const calls = new CallQueue(runtime);
     const signedNames = new SignedNames(node, builder, winners);
-    const parts = { relays, builder, relayed, announcer, overlaps, winners, calls, signedNames };
+    const preflight = new Preflight(node, winners);
+    const parts = { preflight, relays, builder, relayed, announcer, overlaps, winners, calls, signedNames };
     this.#deps = { self, contacts, reports, ...parts };
     this.winners = winners;
     this.#publisher = publisher;

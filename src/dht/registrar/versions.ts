@@ -5,7 +5,7 @@ import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { IdRules } from '../../base/contracts/arbiter.js';
 import type { Contact, ContactInput } from '../../base/contracts/contact.js';
 import type { PackedContact, Versions } from '../../base/contracts/extension.js';
-import { Refusal } from '../../base/errors.js';
+import { DisgoverError, Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Caller } from './announce-queue.js';
@@ -70,6 +70,21 @@ export class ExactVersions implements Versions, IdRules {
     return builder.nextOf(previousVersion, builder.read(contact));
   }
 
+  readerOfSet(contact: ContactInput & { readonly id: ContactId }): ReturnType<Versions['readerOfSet']> {
+    const { builder, preflight } = this.#deps;
+    const isAddition =
+      this.#node.arbitration.mayMerge(contact.id) && preflight.isAddition(builder.read(contact));
+    return isAddition ? async () => (await preflight.readSet(contact.id))?.contact : undefined;
+  }
+
+  check(version: PackedContact, foundSet: Contact | undefined): void {
+    const refusal = this.#deps.preflight.refusalOf(
+      encodedOf(version),
+      foundSet && EncodedContact.from(foundSet),
+    );
+    if (refusal !== undefined) throw DisgoverError.from(refusal);
+  }
+
   own(id: ContactId): EncodedContact | undefined {
     return this.#deps.contacts.registrations.get(id);
   }
@@ -96,7 +111,7 @@ export class ExactVersions implements Versions, IdRules {
   /** Registers and announces exactly this version. Calls `onDone` afterwards, even if the announce is aborted. */
   publish(packed: PackedContact, onDone: () => void = ignore): void {
     const { contacts, builder } = this.#deps;
-    const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
+    const contact = encodedOf(packed);
     // Replace the registration directly, because the arbiter might otherwise keep the previous version.
     contacts.replaceRegistration(contact);
     contacts.reinstate(contact.id); // forgets any contact that had beaten ours
@@ -126,4 +141,8 @@ export class ExactVersions implements Versions, IdRules {
     if (withdrawal !== undefined && this.own(withdrawal.id) === undefined)
       this.#deps.announcer.withdraw(withdrawal.id, withdrawal, NO_CALLER);
   }
+}
+
+function encodedOf(packed: PackedContact): EncodedContact {
+  return packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
 }

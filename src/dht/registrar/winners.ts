@@ -88,8 +88,11 @@ export class Winners {
 
   /** The contact to return to a PING that asks for the id without requesting a confirmation. */
   contactForPing(id: ContactId): EncodedContact | undefined {
-    const { contacts } = this.#deps;
-    if (this.winnerOver(id) === undefined) return contacts.hostedContact(id);
+    const { contacts, arbitration } = this.#deps;
+    if (this.winnerOver(id) === undefined) {
+      const contact = contacts.hostedContact(id);
+      return contact?.isLarge ? arbitration.largeSets.abridge(contact) : contact;
+    }
     // The contact that beat ours may have been withdrawn, so return it only after its host has confirmed it.
     return contacts.registrations.rivalry(id).confirmedRival ?? contacts.registrations.get(id);
   }

@@ -2,6 +2,7 @@
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
 import { decode } from '../../base/wire/decode.js';
 import {
   type BadFrame,
@@ -16,10 +17,12 @@ import type { Extensions } from '../extensions.js';
 import type { RateLimiter } from '../session/rate-limiter.js';
 import type { Session } from '../session/session.js';
 import { answerPing, type PingDeps } from './handlers/ping.js';
+import { LargeReplies } from './large-replies.js';
 
 export type ReceiveDeps = PingDeps & {
   answerFindNode(request: FindNode, session: Session): Nodes | Refusal | Promise<Nodes | Refusal>;
   readonly extensions?: Extensions;
+  readonly alarms: Pick<Alarms, 'after'>;
   readonly rateLimiter: Pick<RateLimiter, 'throttle'>;
   readonly reports: {
     refused(remote: string, refusal: Refusal): void;
@@ -33,6 +36,7 @@ type Extra = readonly Part[] | undefined;
 
 export class Receiver {
   readonly #deps: ReceiveDeps;
+  readonly #largeReplies: LargeReplies;
   /** The extension parts of the frame that is being decoded. */
   #extra: Part[] | undefined;
   /**
@@ -43,6 +47,7 @@ export class Receiver {
 
   constructor(deps: ReceiveDeps) {
     this.#deps = deps;
+    this.#largeReplies = new LargeReplies(deps);
   }
 
   receive(session: Session, frame: Uint8Array): void {
@@ -114,7 +119,26 @@ export class Receiver {
 
   #answer(session: Session, requestId: number, reply: Reply | Refusal, extra: Extra): void {
     if (reply instanceof Refusal) this.#refuse(session, requestId, reply);
-    else if (extra === undefined) session.send(reply);
+    else if (reply.type === 'nodes' && reply.exact?.contact.isLarge)
+      this.#sendLarge(session, reply, reply.exact.contact.bytes.length, extra);
+    else this.#send(session, reply, extra);
+  }
+
+  #sendLarge(session: Session, reply: Nodes, bytes: number, extra: Extra): void {
+    this.#largeReplies.add(session, {
+      bytes,
+      send: () => this.#send(session, reply, extra),
+      refuse: () =>
+        this.#refuse(
+          session,
+          reply.requestId,
+          new Refusal('RATE_LIMITED', 'too many large sets wait to be sent'),
+        ),
+    });
+  }
+
+  #send(session: Session, reply: Reply, extra: Extra): void {
+    if (extra === undefined) session.send(reply);
     else this.#deps.extensions?.answer(session, reply, extra);
   }
 

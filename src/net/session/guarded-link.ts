@@ -33,6 +33,10 @@ export class GuardedLink implements Link {
     return this.#link.isCongested;
   }
 
+  get queuedBytes(): number | undefined {
+    return this.#link.queuedBytes;
+  }
+
   open(handlers: LinkHandlers): void {
     this.#handlers = handlers;
     this.#run(() => this.#link.open(handlers));

@@ -233,6 +233,12 @@ export class Session implements RequestChannel {
     return this.#endedBy;
   }
 
+  /** Whether the link would stay below its limit with this many more bytes. */
+  hasRoomFor(bytes: number): boolean {
+    const { isCongested, queuedBytes = 0 } = this.#link;
+    return !isCongested && queuedBytes + bytes < limits.linkPauseBytes;
+  }
+
   /** Sends the message, or holds it until the handshake ends if `#maySendEarly` forbids it. */
   send(message: Message): void {
     if (this.#endedBy !== undefined) return;

@@ -80,8 +80,8 @@ describe('canonicalJson', () => {
     ['16,385 bytes of text', { data: 'é'.repeat(8_193) }, 'BAD_STRING', 'data is longer than 16384 B'],
     ['__proto__ as key', { data: JSON.parse('{"__proto__":1}') }, 'FORBIDDEN_KEY', '"__proto__" at data'],
     ['constructor as key', { constructor: 1 }, 'FORBIDDEN_KEY', '"constructor"'],
-    ['257 keys', { data: keys(257) }, 'TOO_MANY_KEYS', '257 > 256 keys at data'],
-    ['257 items', { data: new Array(257).fill(0) }, 'TOO_MANY_KEYS', '257 > 256 items at data'],
+    ['1,025 keys', { data: keys(1_025) }, 'TOO_MANY_KEYS', '1025 > 1024 keys at data'],
+    ['1,025 items', { data: new Array(1_025).fill(0) }, 'TOO_MANY_KEYS', '1025 > 1024 items at data'],
     ['17 levels', nested(17), 'TOO_DEEP', '17 > 16'],
     ['100,000 levels', nested(100_000), 'TOO_DEEP', '17 > 16'],
   ];

@@ -11,6 +11,7 @@ import type { Caller } from '../announce-queue.js';
 import type { Announcer } from '../announcer.js';
 import type { ContactBuilder } from '../contact-builder.js';
 import type { RegistrarDeps } from '../deps.js';
+import type { Preflight } from '../preflight.js';
 import type { RelayedEntities } from '../relayed-entities.js';
 import type { SignedNames } from '../signed-names.js';
 import type { Winners } from '../winners.js';
@@ -21,6 +22,7 @@ export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'rep
   readonly overlaps: Overlaps;
   readonly signedNames: SignedNames;
   readonly winners: Winners;
+  readonly preflight: Preflight;
   readonly builder: ContactBuilder;
   readonly announcer: Announcer;
   readonly relays: Relays;

@@ -13,6 +13,10 @@ export interface Overlap {
   lastCallBegun: number;
   /** The sequence number of the last call that has changed the registration. */
   lastCallApplied: number;
+  /** The sequence number of the last `unregister`. */
+  lastUnregister: number;
+  /** The running read of the id's set. */
+  setRead: Promise<EncodedContact | undefined> | undefined;
   /**
    * True if one of the calls has created the registration, and none has succeeded since. If they all fail, the
    * registration is rolled back.
@@ -40,6 +44,8 @@ export class Overlaps {
       runningCalls: 0,
       lastCallBegun: 0,
       lastCallApplied: 0,
+      lastUnregister: 0,
+      setRead: undefined,
       isTentative: false,
       refusal: undefined,
       beaten: undefined,
@@ -77,5 +83,6 @@ export class Overlaps {
     if (overlap === undefined) return;
     overlap.lastCallBegun++;
     overlap.lastCallApplied = overlap.lastCallBegun;
+    overlap.lastUnregister = overlap.lastCallBegun;
   }
 }

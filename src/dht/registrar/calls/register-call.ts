@@ -6,6 +6,7 @@
 
 import type { RegisterOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
+import { DisgoverError, type Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -56,7 +57,7 @@ const MAX_ATTEMPTS = 3;
 
 /**
  * What the call is waiting for.
- * - `preparing`: for relays, or for what a subclass must know first. Nothing is published yet.
+ * - `preparing`: for relays, for the set that it adds to, or for what a subclass must know first. Nothing is published yet.
  * - `announcing`: for the holders' responses to `version`.
  * - `confirming`: for a find, which checks that a conflicting contact is still registered.
  */
@@ -79,6 +80,8 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   #sequenceNumber = 0;
   #phase = PREPARING;
   #attempts = 0;
+  /** What the holders had of the set that this call adds to. */
+  #foundSet: EncodedContact | undefined;
   /** The registration before this call, if there was one. */
   #replacedVersion: EncodedContact | undefined;
 
@@ -120,7 +123,22 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   /** A client-only node needs relays first, because the contact contains their addresses. */
   protected prepare(): Promise<unknown> | undefined {
     const { self, relays } = this.deps;
-    return self.isClientOnly ? relays.ensureRelays() : undefined;
+    const relaysReady = self.isClientOnly ? relays.ensureRelays() : undefined;
+    const setRead = this.#readSet();
+    return setRead === undefined ? relaysReady : Promise.all([setRead, relaysReady]);
+  }
+
+  /** Concurrent calls share one read, and so continue in the order in which they began. */
+  #readSet(): Promise<void> | undefined {
+    const { preflight } = this.deps;
+    const overlap = this.overlap as Overlap;
+    if (this.claimSettings === undefined && preflight.isAddition(this.input))
+      overlap.setRead ??= preflight.readSet(overlap.id).finally(() => {
+        overlap.setRead = undefined;
+      });
+    return overlap.setRead?.then((set) => {
+      this.#foundSet = set;
+    });
   }
 
   protected startOverAfter(preparation: Promise<unknown>): undefined {
@@ -227,7 +245,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
    * later call has already changed the registration, sends nothing and returns the current contact.
    */
   #announceFirstVersion(): Contact | undefined {
-    const { contacts, builder } = this.deps;
+    const { contacts, builder, preflight } = this.deps;
     const overlap = this.overlap as Overlap;
     const { id } = overlap;
     this.claimSettings?.assertMayChange?.();
@@ -235,16 +253,30 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     // An update replaces only the data. The other fields are read now, since the call may have waited behind another.
     if (this.#isUpdateOfClaim) this.#input = { ...predecessor?.contact, data: this.input.contact.data };
     const firstVersion = this.#buildFirstVersion(predecessor);
-    const isOverruledByLaterCall = overlap.lastCallApplied > this.#sequenceNumber;
-    if (isOverruledByLaterCall) return this.#currentContact(firstVersion);
+    // Additions to a set do not replace each other.
+    const overruledUpTo = preflight.isAddition(firstVersion)
+      ? overlap.lastUnregister
+      : overlap.lastCallApplied;
+    if (overruledUpTo > this.#sequenceNumber) return this.#currentContact(firstVersion);
+    const refusal = preflight.refusalOf(firstVersion, this.#foundSet);
+    if (refusal !== undefined) return this.#refuse(firstVersion, refusal);
     this.#replacedVersion = contacts.registrations.get(id);
-    overlap.lastCallApplied = this.#sequenceNumber;
+    overlap.lastCallApplied = Math.max(overlap.lastCallApplied, this.#sequenceNumber);
     if (this.#replacedVersion === undefined) return this.publishNew(firstVersion, predecessor);
     this.#announce(firstVersion);
     // The update of a claim rejects instead, as does a call at a closed node.
     if (this.claimSettings === undefined && this.deps.calls.closeError === undefined)
       builder.warnIfDropped(firstVersion, this.#replacedVersion);
     return undefined;
+  }
+
+  /** A claim rejects. `register` emits an event, as it does when holders refuse, and resolves to what others find. */
+  #refuse(version: EncodedContact, refusal: Refusal): Contact {
+    if (this.claimSettings !== undefined) throw DisgoverError.from(refusal);
+    const { contacts, reports, self } = this.deps;
+    const { id } = version;
+    reports.registrationRefused({ id, holder: self.contact.id, code: refusal.code, detail: refusal.detail });
+    return this.#currentContact(contacts.knownSet(id, this.#foundSet) ?? version);
   }
 
   #buildFirstVersion(predecessor: EncodedContact | undefined): EncodedContact {

@@ -88,7 +88,8 @@ export async function announce(
  */
 function winnerToForward(id: ContactId, deps: AnnounceDeps): NodesQuery['handedOver'] {
   const winner = deps.contacts.livingRival(id);
-  if (winner === undefined) return undefined;
+  // Every holder would fetch a large set in response. New holders get it by handoff.
+  if (winner === undefined || winner.contact.isLarge) return undefined;
   const ttlMs = Math.min(winner.expiresAt - deps.now(), limits.registrationMs);
   return [{ contact: winner.contact, ttlSeconds: Math.floor(ttlMs / 1_000), origin: winner }];
 }

@@ -1,0 +1,176 @@
+// The union of two sets within given bounds. `union.ts` describes its results.
+
+import {
+  canonicalText,
+  compareText,
+  described,
+  Refusal,
+  typeName,
+  utf8,
+  withSets,
+} from '../../src/plugin.js';
+import type { FieldRule } from './field-rules.js';
+
+export interface Bounds {
+  readonly maxEntries: number;
+  readonly maxBytes: number;
+  /** The size of the largest entry. */
+  readonly entryBytes: number;
+}
+
+/** An entry of a map or an item of a list. Its `key`, in canonical JSON, identifies it in the set. */
+interface Entry {
+  readonly key: string;
+  /** Canonical JSON. Empty for an item of a list. */
+  readonly value: string;
+  readonly bytes: number;
+  /** `[key, value]`, or the item. */
+  readonly source: unknown;
+}
+
+interface Entries {
+  readonly isMap: boolean;
+  /** Bounded by the length of a contact, and after `bounded` by the options. */
+  readonly byKey: Map<string, Entry>;
+}
+
+export function boundedUnion({ maxEntries, maxBytes, entryBytes }: Bounds): FieldRule {
+  // Keeps entries in hash order until `maxEntries` are reached, or all but `entryBytes` of `maxBytes`. The entry
+  // that crosses the line stays. Otherwise the next merge would not see that the set is full, and nodes would
+  // admit different entries. For the same reason a merge never shortens an entry. An entry above `entryBytes`
+  // is never taken, so the total fits.
+  function bounded(entries: Entries): Entries {
+    const { isMap, byKey } = entries;
+    const fitting = [...byKey.values()].filter(({ bytes }) => bytes <= entryBytes);
+    const hasRoom = byKey.size <= maxEntries && bytesOf(fitting) < maxBytes - entryBytes;
+    if (hasRoom && fitting.length === byKey.size) return entries;
+    const ranked = fitting.map((entry) => ({ entry, hash: hashOf(entry.key) }));
+    ranked.sort((a, b) => a.hash - b.hash || compareText(a.entry.key, b.entry.key));
+    const kept = new Map<string, Entry>();
+    let bytes = 0;
+    for (const { entry } of ranked) {
+      if (kept.size >= maxEntries || bytes >= maxBytes - entryBytes) break;
+      kept.set(entry.key, entry);
+      bytes += entry.bytes;
+    }
+    return { isMap, byKey: kept };
+  }
+
+  function merge(incumbent: unknown, candidate: unknown): unknown {
+    const current = entriesOf(incumbent);
+    const arriving = entriesOf(candidate);
+    if (current === undefined || arriving === undefined) {
+      const lone = current ?? arriving;
+      return lone && written(bounded(lone));
+    }
+    // Bound each side first, so that an oversized value cannot beat one that fits.
+    const both = joined(bounded(current), bounded(arriving));
+    return written(bounded(both));
+  }
+
+  return {
+    maxBytes,
+    merge: withSets(described(merge, `union ${canonicalText({ maxEntries, maxBytes })}`), isSet),
+    countDropped(merged, value) {
+      const [kept, given] = [entriesOf(merged), entriesOf(value)];
+      if (kept === undefined || kept.isMap !== given?.isMap) return 0;
+      const missing = [...given.byKey.keys()].filter((key) => !kept.byKey.has(key));
+      if (missing.length === 0) return 0;
+      // The merge may not have met the value yet, so only what it would drop now counts.
+      const { byKey } = bounded(joined(kept, given));
+      return missing.filter((key) => !byKey.has(key)).length;
+    },
+    check(value) {
+      const entries = entriesOf(value);
+      if (entries === undefined)
+        return new Refusal('BAD_CONTACT', `expected object or array, got ${typeName(value)}`);
+      const [given, fitting] = [entries.byKey.size, bounded(entries).byKey.size];
+      if (fitting === given) return undefined;
+      return new Refusal(
+        'CONTACT_TOO_LARGE',
+        `${fitting} of ${given} entries fit in ${maxEntries} and ${maxBytes} B`,
+      );
+    },
+  };
+}
+
+/** The number of a set's elements, and their size as JSON. */
+export function sizeOf(set: unknown): { readonly entries: number; readonly bytes: number } {
+  const entries = [...(entriesOf(set)?.byKey.values() ?? [])];
+  return { entries: entries.length, bytes: bytesOf(entries) };
+}
+
+/** The elements of `set` that `other` lacks, or has with another value. */
+export function difference(set: unknown, other: unknown): unknown {
+  const [entries, others] = [entriesOf(set), entriesOf(other)];
+  if (entries === undefined || entries.isMap !== others?.isMap) return set;
+  const left = [...entries.byKey].filter(([key, { value }]) => others.byKey.get(key)?.value !== value);
+  return written({ isMap: entries.isMap, byKey: new Map(left) });
+}
+
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+function joined(a: Entries, b: Entries): Entries {
+  if (a.isMap !== b.isMap) {
+    const [map, list] = a.isMap ? [a, b] : [b, a];
+    return map.byKey.size === 0 && list.byKey.size > 0 ? list : map;
+  }
+  const byKey = new Map(a.byKey);
+  for (const entry of b.byKey.values()) {
+    const known = byKey.get(entry.key);
+    if (known === undefined || compareValues(known, entry) < 0) byKey.set(entry.key, entry);
+  }
+  return { isMap: a.isMap, byKey };
+}
+
+function compareValues(a: Entry, b: Entry): number {
+  return a.bytes - b.bytes || compareText(a.value, b.value);
+}
+
+function isSet(value: unknown): value is object {
+  return typeof value === 'object' && value !== null;
+}
+
+/** A node merges many small parts into one large set, which it passes as the same frozen object each time. */
+let lastLargeSet: { readonly value: object; readonly entries: Entries } | undefined;
+const WORTH_KEEPING = 64;
+
+function entriesOf(value: unknown): Entries | undefined {
+  if (!isSet(value)) return undefined;
+  if (lastLargeSet?.value === value) return lastLargeSet.entries;
+  const entries = readEntries(value);
+  if (entries.byKey.size >= WORTH_KEEPING && isDeeplyFrozen(value)) lastLargeSet = { value, entries };
+  return entries;
+}
+
+function isDeeplyFrozen(value: unknown): boolean {
+  return !isSet(value) || (Object.isFrozen(value) && Object.values(value).every(isDeeplyFrozen));
+}
+
+function readEntries(value: object): Entries {
+  const isMap = !Array.isArray(value);
+  const entries = isMap
+    ? Object.entries(value).map((pair) => entryOf(canonicalText(pair[0]), canonicalText(pair[1]), pair))
+    : value.map((item) => entryOf(canonicalText(item), '', item));
+  return { isMap, byKey: new Map(entries.map((entry) => [entry.key, entry])) };
+}
+
+/** Two bytes for the colon and the comma. */
+function entryOf(key: string, value: string, source: unknown): Entry {
+  return { key, value, bytes: utf8(key + value).length + 2, source };
+}
+
+function written({ isMap, byKey }: Entries): unknown {
+  const entries = [...byKey.values()];
+  if (isMap) return Object.fromEntries(entries.map(({ source }) => source as [string, unknown]));
+  return entries.sort((a, b) => compareText(a.key, b.key)).map(({ source }) => source);
+}
+
+/** 32-bit FNV-1a (draft-eastlake-fnv). */
+function hashOf(text: string): number {
+  let hash = 0x811c9dc5;
+  for (const byte of utf8(text)) hash = Math.imul(hash ^ byte, 0x01000193);
+  return hash >>> 0;
+}

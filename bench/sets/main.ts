@@ -1,0 +1,46 @@
+// Large grow-only sets: their sizes and traffic, a group with an earlier release, a slow link, and the cost for others.
+
+import { packagesOf } from '../../test/support/built/released.js';
+import { enterNamespace } from '../../test/support/processes/namespace.js';
+import { gate } from '../../test/support/runs/figures.js';
+import { choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
+import { record } from '../../test/support/runs/results.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
+import { besideRelease, fillAndReplace } from './pools.js';
+import { overSlowLink } from './slow-link.js';
+import { smallContacts } from './small-contacts.js';
+
+const PARTS = ['plain', 'cluster', 'slow', 'mixed', 'small'] as const;
+
+export const flags = {
+  parts: choices(PARTS, '`slow` needs root, and `mixed` and `small` need --released', [
+    'plain',
+    'cluster',
+  ] as const),
+  hosts: integer(1, 500, 'that add workers', 10),
+  workers: integer(1, 50, 'of each host', 50),
+  replicas: integer(2, 20, 'of the set', 20),
+  kbits: integer(100, 1_000_000, 'a second, on the slow link', 2_000),
+  seed: seed(1),
+  released: text('a built clone of release 0.7.0'),
+  json: file('where the figures are written'),
+};
+
+export async function run(given: Given<typeof flags>): Promise<void> {
+  const parts: readonly (typeof PARTS)[number][] = given.parts;
+  if (parts.includes('slow') && !enterNamespace()) return;
+  const packages = () => {
+    if (given.released === undefined) throw new UsageError('--parts: mixed and small need --released');
+    return packagesOf(given.released, '');
+  };
+  const runs = {
+    plain: () => fillAndReplace(given, false),
+    cluster: () => fillAndReplace(given, true),
+    slow: () => overSlowLink(given),
+    mixed: () => besideRelease(given, packages().old),
+    small: () => smallContacts(packages()),
+  };
+  const results: Record<string, unknown> = {};
+  for (const part of parts) results[part] = gate(part, await runs[part]());
+  record(given.json, { bench: 'sets', parameters: given, results });
+}

@@ -1,0 +1,61 @@
+// A large set is the merge of a `gSet` that has outgrown the limits of a contact: up to 32 KiB and 1,024 elements.
+//
+// Problem: a contact must fit into the optional parts of a message and into a row of a cluster, and releases up to 0.7
+// refuse a frame with a larger one. But a pool of workers needs more room.
+//
+// So only the merge grows, and each host's own part stays an ordinary contact. A find asks for the whole set with
+// `readsLargeSet`. All other messages carry it *abridged*: with just the elements that the bounds of 0.7 would keep.
+// That is enough for a host, which needs the set's version, and for a new holder, which then fetches the set by a find.
+//
+// Invariant: a large set is never a registration, and it travels only as the `exact` of a response that was asked for
+// it. An abridged set is a subset of the whole, so merging the two loses nothing.
+
+import { arbiterFor } from '../../base/arbiter/rules.js';
+import type { ArbiterFunction, LargeSetRules } from '../../base/contracts/arbiter.js';
+import { Refusal } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+
+export class LargeSets {
+  readonly #arbiter: ArbiterFunction;
+  /** A holder abridges the same set for many responses in a row. */
+  #last: { readonly whole: Uint8Array; readonly abridged: EncodedContact } | undefined;
+
+  constructor(arbiter: ArbiterFunction) {
+    this.#arbiter = arbiter;
+  }
+
+  /** `undefined` if the id's arbiter makes no large sets. */
+  rulesOf(id: string): LargeSetRules | undefined {
+    return arbiterFor(this.#arbiter, id).largeSet;
+  }
+
+  /** Why a large contact from a peer is no set of our arbiter, if it is none. The contact must parse. */
+  refusalOf(large: EncodedContact): Refusal | undefined {
+    if (!this.abridge(large).isLarge) return undefined;
+    return new Refusal('CONTACT_TOO_LARGE', `only a set may exceed ${limits.contactBytes} B`);
+  }
+
+  /** The contact itself, unless it is large. */
+  fit(contact: EncodedContact): EncodedContact {
+    return contact.isLarge ? this.abridge(contact) : contact;
+  }
+
+  /** What a release up to 0.7 would keep of a merge. The merges of other arbiters are unchanged. */
+  abridge(merge: EncodedContact): EncodedContact {
+    const rules = this.rulesOf(merge.id);
+    if (rules === undefined) return merge;
+    if (this.#last?.whole !== merge.bytes) {
+      const abridged = EncodedContact.encode(rules.abridged.arbiter(undefined, merge.contact));
+      this.#last = { whole: merge.bytes, abridged: abridged instanceof Refusal ? merge : abridged };
+    }
+    return this.#last.abridged;
+  }
+
+  /** Encodes what the application passes back, if that is a large set. */
+  recognize(contact: unknown): EncodedContact | undefined {
+    const encoded = EncodedContact.encodeMerge(contact);
+    const isLargeSet = encoded instanceof EncodedContact && encoded.isLarge && !this.refusalOf(encoded);
+    return isLargeSet ? encoded : undefined;
+  }
+}

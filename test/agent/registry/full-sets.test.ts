@@ -1,0 +1,57 @@
+import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.js';
+import type { Machine } from '../../support/agent-machines.js';
+import { outcome, put, remove, restart, story } from '../../support/simulated-agents.js';
+import { namesIn, partOf, workersOf } from '../../support/worker-pools.js';
+
+const add = (agent: Machine, host: number, count: number) =>
+  put(agent, 'pool', { data: { workers: workersOf(host, count) } });
+
+describe('agents with a set without leases', () => {
+  it(
+    'refuse each put for which the set has no room, and keep all that they have accepted',
+    story(
+      async ({ a, b, c, sleep, agreed }) => {
+        const outcomes = [];
+        for (const [i, agent] of [a, b, c, a, b, c, a].entries())
+          outcomes.push(outcome(await add(agent, i, 1)));
+        expect(outcomes.slice(4)).to.deep.equal(new Array(3).fill('409 ERR_SET_FULL'));
+        expect(outcome(await add(b, 1, 1))).to.equal(200);
+        await sleep(5_000);
+        expect(namesIn({ data: (await agreed('pool')) as never })).to.deep.equal(
+          [0, 1, 2, 3].flatMap((i) => namesIn(partOf(i, 1))),
+        );
+      },
+      { node: () => gSet({ path: 'workers', maxEntries: 4 }) },
+    ),
+  );
+
+  it(
+    'count the elements that only the holders still have',
+    story(
+      async ({ a, b, c, sleep }) => {
+        await add(a, 0, 2);
+        await add(b, 1, 2);
+        await remove(b, 'pool');
+        await sleep(5_000);
+        expect(outcome(await add(c, 2, 1))).to.equal('409 ERR_SET_FULL');
+      },
+      { node: () => gSet({ path: 'workers', maxEntries: 4 }) },
+    ),
+  );
+
+  it(
+    'serve a large set, also after a restart, and keep the part of each within 3 KiB',
+    story(
+      async ({ a, b, c, sleep, agreed }) => {
+        for (const [i, agent] of [a, b, c].entries()) await add(agent, i, 50);
+        expect(outcome(await add(a, 3, 50))).to.equal('409 ERR_SET_FULL');
+        await restart(b);
+        await sleep(10_000);
+        expect(namesIn((await b.ask('GET', '/v1/names/pool')).json)).to.have.length(150);
+        expect(namesIn({ data: (await agreed('pool')) as never })).to.have.length(150);
+      },
+      { node: () => gSet({ path: 'workers' }) },
+    ),
+  );
+});
