@@ -14,7 +14,7 @@ import { ServerEvents } from '../../src/io/sockets/server-events.js';
 import * as ours from '../../src/plugin.js';
 import { backendSuite } from '../../src/testing/index.js';
 import { AgentMachines } from '../support/agent-machines.js';
-import { gSet, memory, ws } from '../support/built/disgover.js';
+import { gSet, joinCluster, memory, ws } from '../support/built/disgover.js';
 import { expectCode } from '../support/expect-code.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 
@@ -138,6 +138,18 @@ describe('a second copy of the package', () => {
       const node = await group.start('a', [], { seeds: [source] });
       await group.runtime.sleep(5_000);
       expect(node.snapshot().warnings.map(({ code }) => code)).to.include('ERR_SOURCE_DENIED');
+    }));
+
+  it('supplies the extension of a cluster, in which a name moves', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(3);
+      for (const node of group.all) await joinCluster(node);
+      for (const host of ['node-0', 'node-1', 'node-0']) {
+        await group.get(host).register({ name: 'db', data: host });
+        await group.runtime.sleep(10_000);
+        for (const node of group.all) expect((await node.find({ name: 'db' }))?.data).to.equal(host);
+      }
+      expect(group.all.flatMap((node) => node.snapshot().warnings)).to.deep.equal([]);
     }));
 
   context('supplies a store @slow', () => {

@@ -290,7 +290,8 @@ export class EncodedContact {
   /** Whether both have the same content. The order of keys in the JSON does not matter. */
   equals(other: EncodedContact): boolean {
     if (equalBytes(this.bytes, other.bytes)) return true;
-    if ((this.#marks & other.#marks & CANONICAL) > 0) return false;
+    // `other` may belong to another copy of the package, if a cluster of one copy extends a node of the other.
+    if (#marks in other && (this.#marks & other.#marks & CANONICAL) > 0) return false;
     if (this.id !== other.id || this.isLarge !== other.isLarge) return false;
     const own = this.parse();
     const theirs = other.parse();
