@@ -1,7 +1,7 @@
 // One chat room. A file stands in for the database that all hosts would share.
 
-import { createHash } from 'node:crypto';
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { createHash, randomUUID } from 'node:crypto';
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ActivateContext } from 'disgover/actors';
@@ -27,11 +27,12 @@ export async function openRoom(name: string, { stillOwns, stopping }: ActivateCo
 
   /** A message is saved before anyone sees it, so none that was shown is lost in a crash. */
   async function add(text: string): Promise<void> {
-    // The file may already belong to the room's next host.
-    if (!stillOwns()) return;
     const next = [...messages, text].slice(-KEPT_MESSAGES);
-    await writeFile(`${file}.${process.pid}`, JSON.stringify(next));
-    await rename(`${file}.${process.pid}`, file);
+    const draft = `${file}.${randomUUID()}`;
+    await writeFile(draft, JSON.stringify(next));
+    // The file may already belong to the room's next host. Only a database could also fence a delayed write.
+    if (!stillOwns()) return rm(draft);
+    await rename(draft, file);
     messages = next;
     for (const member of members) member.send(JSON.stringify({ messages: [text] }));
   }
