@@ -25,6 +25,9 @@ export interface LocalView {
   suspensionOf(leaseMs: number): Promise<undefined> | undefined;
   /** Asks a node for its neighbours, and for the nodes near a random key. Rejects if it does not respond. */
   nodesKnownTo(node: Contact): Promise<readonly Contact[]>;
+  /** The nodes that lookups skip at present. Simulations check that each `isSilentOrGone`. */
+  skippedNodes(): readonly Contact[];
+  isSilentOrGone(node: Contact): boolean;
   /** The timeout of a request, learned from the round trips to all peers. */
   readonly requestTimeoutMs: number;
   /** Whether a simulated network has crashed the node's host. */

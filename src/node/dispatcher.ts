@@ -77,6 +77,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     const { contacts, registrar, reservations, formerOwners, claims, peers } = this.#deps;
     contacts.dropExpired();
     this.#deps.interner.dropUnused(this.#deps.options.runtime.now());
+    this.#deps.liveness.dropExpired();
     reservations.dropExpired();
     formerOwners.dropExpired();
     claims.ownerships.leases.renewOrExpire();
@@ -86,6 +87,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
 
   onAdded(node: EncodedContact): void {
     const { reports, bootstrap, registrar, handoff } = this.#deps;
+    this.#deps.liveness.recordArrival(node);
     reports.emitTableChange('nodeAdded', node);
     this.#deps.groupSize.onNodeAdded(node);
     bootstrap.onNodeAdded(node);
@@ -135,7 +137,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
   onReplaced(former: EncodedContact, by?: EncodedContact): void {
     const { bridges, contacts } = this.#deps;
     bridges.recordFailure(former.id);
-    this.#deps.liveness.markGone(former);
+    this.#deps.liveness.recordDeparture(former);
     contacts.dropCached(former.id);
     if (by !== undefined) contacts.replicas.removeEndedWith(former, by);
   }

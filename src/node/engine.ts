@@ -246,6 +246,13 @@ export class Engine extends WithOptions {
     this.routing.verify(contact);
   }
 
+  /** Drops a node of the routing table that the application cannot reach. It counts as silent until it responds. */
+  suspect(node: EncodedContact): void {
+    this.liveness.recordReportedSilence(node);
+    void this.quorum.ping(node);
+    void this.routing.removeUntilVerified(node);
+  }
+
   /** Ends all timers, sessions and listeners. Idempotent. */
   async close(): Promise<void> {
     const sourcesClosed = this.#isClosed ? undefined : this.#end();

@@ -25,6 +25,8 @@ export function localViewOfEngine(engine: Engine): LocalView {
       const replies = await Promise.all(targets.map((target) => engine.peers.findNode(peer, target)));
       return replies.flat().map(({ contact }) => contact);
     },
+    skippedNodes: () => routing.quarantinedNodes().map(({ contact }) => contact),
+    isSilentOrGone: (node) => engine.liveness.isSilentOrGone(EncodedContact.from(node)),
     get requestTimeoutMs() {
       return roundTrip.pauseMs;
     },

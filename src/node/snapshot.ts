@@ -47,7 +47,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'replacements', size: replacements, cap: BUCKETS * limits.replacementsPerBucket },
       { name: 'hints', size: hints, cap: routing.maxHints },
       { name: 'residents', size: residents, cap: limits.residents },
-      { name: 'quarantine', size: quarantine, cap: limits.quarantined },
+      { name: 'quarantine', size: quarantine, cap: 2 * limits.quarantined },
       { name: 'lost', size: lost, cap: limits.lostNodes },
       { name: 'bridges', size: bridges.size, cap: limits.bridges },
       { name: 'verifications', size: verifications, cap: 2 * limits.verifications },

@@ -1,5 +1,6 @@
 // Random histories are plain data. A step that does not apply does nothing, so any part of a history is a history.
 
+import { chooser, oneIn } from '../support/choose.js';
 import type { Conditions } from './conditions.js';
 
 export interface Step<Kind extends string = string> {
@@ -26,6 +27,24 @@ export function numbered<Kind extends string>(
   steps: readonly PlannedStep<Kind>[],
 ): Step<Kind>[] {
   return steps.map((step, index) => ({ index, ...step, seed: 1_000 * seed + index }));
+}
+
+const FIRST_REPORT_STEP = 800;
+
+/** Before every sixth step on average, an application reports nodes as unreachable. The other steps keep their numbers. */
+export function withReports<Kind extends string>(
+  seed: number,
+  steps: readonly Step<Kind>[],
+): Step<Kind | 'report nodes'>[] {
+  const choose = chooser(seed + 0.125e9);
+  return steps.flatMap((step, at): Step<Kind | 'report nodes'>[] => {
+    if (!oneIn(choose, 6)) return [step];
+    const index = FIRST_REPORT_STEP + at;
+    return [
+      { index, kind: 'report nodes', waitMs: choose([0, 20, 1_000]), seed: 1_000 * seed + index },
+      step,
+    ];
+  });
 }
 
 /** The settings of a history, in one line. */

@@ -591,7 +591,7 @@ export class Peers {
     for (const contact of listedNodes) {
       const hasEnoughBridges = bridges.size >= limits.onBehalfAsked;
       if (hasEnoughBridges) return;
-      if (isBridging(self.transportNames, contact) && !routing.isQuarantined(contact.id, contact))
+      if (isBridging(self.transportNames, contact) && !routing.hasJustFailed(contact))
         routing.verify(contact);
     }
   }

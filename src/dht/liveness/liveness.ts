@@ -3,6 +3,11 @@
 // A node is `silent` (unresponsive) from its first unanswered request until its next response. It may still
 // be running behind a partition. A node that has provably exited (`evidence.ts`) is `gone`. Lookups skip
 // both kinds, so finds and claims need these records to tell a departed holder from an unreachable one.
+//
+// Invariant: a node that lookups skip, or that the routing table drops, is silent or gone. Otherwise a holder would be
+// neither asked nor counted as missing, and a name could get two owners. So whoever skips or drops a node records why,
+// and the response that ends a silence also ends the quarantine. A node that has provably exited
+// must not count, so it may go unrecorded.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { DisgoverError } from '../../base/errors.js';
@@ -32,6 +37,8 @@ interface NodeRecord {
   refusedAt?: number | undefined;
   /** When the node said goodbye, or another node took its address. */
   leftAt?: number | undefined;
+  /** Set if the record exists only because the node has left. */
+  expiresAt?: number | undefined;
 }
 
 /**
@@ -64,7 +71,7 @@ function isSilent(state: NodeRecord['state'] | undefined): state is Silence {
 
 export class Liveness {
   readonly #runtime: Pick<Runtime, 'now'>;
-  // To save memory, only nodes that have been unresponsive or are explicitly tracked have a record.
+  // To save memory, only nodes that have been unresponsive, have just left or are explicitly tracked have a record.
   readonly #records = new LatestMap<ContactId, NodeRecord>(limits.silentHosts);
   // The nodes that have failed since the last response of any node. Holds at most OUTAGE_NODES ids.
   #outage: { readonly since: number; readonly failedIds: Set<ContactId> } | undefined;
@@ -81,7 +88,9 @@ export class Liveness {
 
   /** Starts tracking the node's responses. */
   track(node: EncodedContact): void {
-    if (!this.#records.has(node.id)) this.#setState(node, 'responsive');
+    const record = this.#records.get(node.id);
+    if (record === undefined) this.#setState(node, 'responsive');
+    else record.expiresAt = undefined;
   }
 
   /**
@@ -145,7 +154,7 @@ export class Liveness {
     if (silence !== undefined && time > silence.since) this.#setState(node, { ...silence, since: time });
   }
 
-  /** Records that other nodes report a node in our routing table as unresponsive. */
+  /** Records that other nodes or the application report a node in our routing table as unresponsive. */
   recordReportedSilence(node: EncodedContact): void {
     const now = this.#runtime.now();
     this.#setState(node, { since: now, lastFailureAt: now, wasInRoutingTable: true });
@@ -164,12 +173,40 @@ export class Liveness {
     record.leftAt = refusedAt === undefined ? this.#runtime.now() : undefined;
   }
 
+  /** Records that a node has said goodbye or lost its address, so that the next failed request starts no silence. */
+  recordDeparture(node: EncodedContact): void {
+    // A wave of goodbyes must not evict the records of silent nodes.
+    const hasRoom = this.#records.size < limits.silentHosts / 2;
+    const record = this.#records.get(node.id);
+    if (record === undefined ? hasRoom && node.addresses.length > 0 : record.expiresAt !== undefined) {
+      const expiresAt = this.#runtime.now() + times.silentNodeMs;
+      this.#records.set(node.id, { node, reachedAt: Number.NEGATIVE_INFINITY, state: 'gone', expiresAt });
+    }
+    this.markGone(node);
+  }
+
+  dropExpired(): void {
+    const now = this.#runtime.now();
+    for (const [id, { expiresAt }] of this.#records)
+      if (expiresAt !== undefined && expiresAt <= now) this.#records.delete(id);
+  }
+
+  /** Records that a node has entered the routing table. If it was gone, a new process has its id. */
+  recordArrival(node: EncodedContact): void {
+    const record = this.#records.get(node.id);
+    if (record?.state === 'gone') record.state = 'responsive';
+  }
+
   isSilent(node: EncodedContact): boolean {
     return this.#silenceOf(node) !== undefined;
   }
 
   isGone({ id }: EncodedContact): boolean {
     return this.#records.get(id)?.state === 'gone';
+  }
+
+  isSilentOrGone(node: EncodedContact): boolean {
+    return this.isSilent(node) || this.isGone(node);
   }
 
   /** Whether the node has certainly left, and is not merely cut off from us. */

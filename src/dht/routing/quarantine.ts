@@ -90,6 +90,12 @@ export class Quarantine {
     return this.has(contact.id, now) && this.#entries.get(contact.id)?.contact?.equals(contact) === true;
   }
 
+  contacts(now: number): EncodedContact[] {
+    return [...this.#entries.values()].flatMap(({ contact, until }) =>
+      contact && now < until ? contact : [],
+    );
+  }
+
   get size(): number {
     return this.#entries.size;
   }

@@ -6,7 +6,7 @@ import { equalBytes } from '../../base/id/bytes.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { bucketIndex, compareDistance } from '../../base/id/distance.js';
-import { type Key, keyOfId } from '../../base/id/key.js';
+import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -56,7 +56,10 @@ export class Routing implements CheckedTable {
   readonly #table: RoutingTable;
   readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
+  /** The nodes that lookups skip. Each must be silent or gone: see the invariant in `liveness.ts`. */
   readonly #quarantine = new Quarantine(undefined, limits.nodeQuarantineMs);
+  /** Such a failure is no silence, since any peer can name an address. It delays the next check, but lookups still ask. */
+  readonly #failedAddressChecks = new Quarantine(undefined, limits.nodeQuarantineMs);
   // The node that last responded at each address. This detects a process that restarts with a new id.
   readonly #lastNodeByAddress = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(
     limits.residents,
@@ -135,6 +138,7 @@ export class Routing implements CheckedTable {
   add(contact: EncodedContact): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     this.#quarantine.clear(contact.id);
+    this.#failedAddressChecks.clear(contact.id);
     this.#lastResponseAt = this.#deps.runtime.now();
     const outcome = this.#table.add(contact, this.#lastResponseAt);
     this.#cachedNetworkSize = undefined;
@@ -252,16 +256,13 @@ export class Routing implements CheckedTable {
         this.#hints.addUnverified(contact, referrerKey, now);
   }
 
-  /** Records a response, which resets the failure count of the node's table entry. */
+  /** Records a response, which ends the node's quarantine and resets the failure count of its table entry. */
   recordResponse(contact: EncodedContact): void {
     const entry = this.#table.getByKey(contact.key);
     const hasRecovered = entry !== undefined && entry.failures > 0;
     if (hasRecovered) this.#cachedNetworkSize = undefined;
     this.#lastResponseAt = this.#deps.runtime.now();
-    // A lost node re-enters the table only after its address is verified. But it no longer counts as a silent holder,
-    // so lookups must ask it from now on.
-    if (this.#lostNodes.has(contact) && this.isQuarantined(contact.id, contact))
-      this.#quarantine.clear(contact.id);
+    this.#quarantine.clear(contact.id);
     if (!this.#isClosed) this.#table.recordResponse(contact, this.#lastResponseAt);
   }
 
@@ -382,11 +383,13 @@ export class Routing implements CheckedTable {
     if (!this.#isClosed && storedContact !== undefined) this.#checks.queueLivenessCheck(storedContact);
   }
 
-  /** Removes and quarantines a node that the application has reported as unreachable. */
-  markUnreachable(id: ContactId): void {
-    this.#hints.forget(keyOfId(id));
-    this.#quarantine.recordFailure(id, this.#deps.runtime.now(), this.get(id));
-    this.remove(id);
+  /** Removes a node from the table until it responds at its address. Lookups still ask it if another node lists it. */
+  async removeUntilVerified(contact: EncodedContact): Promise<void> {
+    this.remove(contact.id);
+    const check = this.checkAddress(contact, true);
+    const hasFailed = check === undefined || (await check) !== undefined;
+    if (hasFailed && !this.#isClosed && this.storedContactOf(contact) === undefined)
+      this.#lostNodes.add(contact);
   }
 
   /** Makes lookups skip a failed node for longer, because the caller already pings it to see if it returns. */
@@ -397,7 +400,7 @@ export class Routing implements CheckedTable {
 
   /** Whether the node has failed or said goodbye at or after `time`. */
   isLostSince({ id }: EncodedContact, time: number): boolean {
-    return this.#quarantine.beganSince(id, time);
+    return this.#quarantine.beganSince(id, time) || this.#failedAddressChecks.beganSince(id, time);
   }
 
   /**
@@ -407,6 +410,16 @@ export class Routing implements CheckedTable {
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
     const now = this.#deps.runtime.now();
     return contact === undefined ? this.#quarantine.has(id, now) : this.#quarantine.hasContact(contact, now);
+  }
+
+  /** Whether the contact is quarantined or has just failed its address check, so that it is not worth a check now. */
+  hasJustFailed(contact: EncodedContact): boolean {
+    const now = this.#deps.runtime.now();
+    return this.#quarantine.hasContact(contact, now) || this.#failedAddressChecks.hasContact(contact, now);
+  }
+
+  quarantinedNodes(): readonly EncodedContact[] {
+    return this.#quarantine.contacts(this.#deps.runtime.now());
   }
 
   /**
@@ -460,7 +473,7 @@ export class Routing implements CheckedTable {
     const closerThan = tableNodes[FIRST_ROUND_SIZE - 1]?.key;
     return this.#hints
       .closest(target, limits.hintsAWalk, now, closerThan)
-      .filter((contact) => !this.#quarantine.hasContact(contact, now))
+      .filter((contact) => !this.hasJustFailed(contact))
       .filter((contact) => reach === undefined || isDialableWith(reach, contact));
   }
 
@@ -517,7 +530,7 @@ export class Routing implements CheckedTable {
   #isNewAndAskable(contact: EncodedContact): boolean {
     return (
       this.#table.getByKey(contact.key) === undefined &&
-      !this.isQuarantined(contact.id, contact) &&
+      !this.hasJustFailed(contact) &&
       this.#deps.isDialable(contact)
     );
   }
@@ -525,7 +538,8 @@ export class Routing implements CheckedTable {
   /** Records that a node could not be verified at its address, and tries another node for the same bucket. */
   onAddressCheckFailed(contact: EncodedContact, failure: AddressCheckFailure): void {
     if (failure.hasOtherNodeAnswered) this.#lostNodes.onReplaced(contact, false);
-    if (failure.wasRequestSent) this.#quarantine.recordFailure(contact.id, this.#deps.runtime.now(), contact);
+    if (failure.wasRequestSent)
+      this.#failedAddressChecks.recordFailure(contact.id, this.#deps.runtime.now(), contact);
     this.#tryToFillVacancy(contact.key);
   }
 
@@ -533,7 +547,7 @@ export class Routing implements CheckedTable {
     return {
       table: this.#table.size,
       replacements: this.#replacements.size,
-      quarantine: this.#quarantine.size,
+      quarantine: this.#quarantine.size + this.#failedAddressChecks.size,
       verifications: this.#checks.size,
       lost: this.#lostNodes.size,
       hints: this.#hints.size,

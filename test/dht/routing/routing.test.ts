@@ -223,13 +223,14 @@ describe('Routing', () => {
       expect([table.removed, table.pings.pinged]).to.deep.equal([[], [a]]);
     });
 
-    it('is quarantined also if it was known only from a reply', async () => {
+    it('is not checked again at once if its address check has failed, but lookups may ask it', async () => {
       const table = new Table();
       const a = encodedNodeOf('a');
       table.addressPings.dead.add(a.id);
       table.routing.verify(a);
       await table.settle();
-      expect(table.routing.isQuarantined(a.id, a)).to.equal(true);
+      expect(table.routing.newNeighbours([a])).to.deep.equal([]);
+      expect(table.routing.isQuarantined(a.id, a)).to.equal(false);
     });
 
     it('is still where a lookup starts when there is no other node', () => {
@@ -369,7 +370,7 @@ describe('Routing', () => {
       expect(table.addressPings.pinged).to.deep.equal([]);
       // So many are to be checked that the next is not asked for the place.
       for (const node of near) table.routing.recordFailure(node);
-      table.routing.markUnreachable(first.id);
+      table.routing.remove(first.id);
       table.routing.verify(waiting);
       await table.settle();
       expect(table.addressPings.pinged).to.deep.equal([waiting]);
@@ -380,7 +381,7 @@ describe('Routing', () => {
       table.add(d, e);
       await table.settle();
       table.addressPings.dead.add(e.id);
-      table.routing.markUnreachable(a.id);
+      table.routing.remove(a.id);
       await table.settle();
       expect(table.addressPings.pinged).to.deep.equal([e, d]);
       expect(table.routing.get(d.id)).to.equal(d);
@@ -509,14 +510,36 @@ describe('Routing', () => {
     expect([...table.routing.contacts()]).to.deep.equal([said]);
   });
 
+  it('ends a quarantine at any response, also of a node outside the table', () => {
+    const { routing } = new Table();
+    const a = encodedNodeOf('a');
+    routing.recordFailure(a);
+    routing.recordResponse(a);
+    expect(routing.isQuarantined(a.id)).to.equal(false);
+  });
+
   context('when the application calls a node unreachable', () => {
-    it('leaves the table and is quarantined', () => {
+    it('leaves the table until it responds at its address', async () => {
       const table = new Table();
       const a = encodedNodeOf('a');
       table.add(a);
-      table.routing.markUnreachable(a.id);
+      void table.routing.removeUntilVerified(a);
       expect(table.removed).to.deep.equal([a.id]);
-      expect(table.routing.isQuarantined(a.id)).to.equal(true);
+      await table.settle();
+      expect(table.routing.has(a)).to.equal(true);
+    });
+
+    it('is probed until it returns, if it does not respond', async () => {
+      const table = new Table();
+      const a = encodedNodeOf('a');
+      table.add(a);
+      table.addressPings.dead.add(a.id);
+      void table.routing.removeUntilVerified(a);
+      await table.settle(MINUTE);
+      expect(table.routing.has(a)).to.equal(false);
+      table.addressPings.dead.delete(a.id);
+      await table.settle(MINUTE);
+      expect(table.routing.has(a)).to.equal(true);
     });
   });
 
@@ -613,7 +636,7 @@ describe('Routing', () => {
       table.routing.refresh();
       await table.settle(MINUTE);
       const [gone] = table.routing.contacts();
-      table.routing.markUnreachable(gone?.id as EncodedContact['id']);
+      table.routing.remove(gone?.id as EncodedContact['id']);
       await table.settle(5 * MINUTE);
       expect(table.routing.size).to.equal(3);
     });
@@ -682,12 +705,11 @@ describe('Routing', () => {
       expect(routing.startNodesFor(target, 3).map(({ id }) => id)).not.to.include(first.id);
     });
 
-    it('leaves out nodes that may not be dialled, and those that the application calls unreachable', () => {
+    it('leaves out nodes that may not be dialled', () => {
       const { routing } = setUp();
-      const [a, b] = closestNamed as [EncodedContact, EncodedContact];
+      const [a] = closestNamed as [EncodedContact];
       routing.removeUndiallable(a);
-      routing.markUnreachable(b.id);
-      expect(routing.sizes().hints).to.equal(9);
+      expect(routing.sizes().hints).to.equal(10);
     });
 
     for (const when of ['', ' while a request to it was under way'])

@@ -2,7 +2,7 @@
 
 import { type Choose, chooser, oneIn, weighted } from '../../support/choose.js';
 import { conditionsOf } from '../conditions.js';
-import { type History, numbered, type PlannedStep } from '../history.js';
+import { type History, numbered, type PlannedStep, withReports } from '../history.js';
 import { type ArbiterName, arbiterNames, kits } from './arbiters.js';
 
 /** How often each kind of step comes. */
@@ -22,7 +22,13 @@ const changes = {
 /** The steps that not every release can take. One may come before each other step. */
 const recentSteps = { claim: 8, watch: 4, toggle: 1, 'update copies': 1, none: 14 };
 
-export type Operation = keyof typeof operations | 'crowd' | 'cover' | 'toggle' | 'update copies';
+export type Operation =
+  | keyof typeof operations
+  | 'crowd'
+  | 'cover'
+  | 'toggle'
+  | 'update copies'
+  | 'report nodes';
 export type DirectoryOperation = 'claim' | 'watch';
 export type Fault = keyof typeof changes | 'restart writers';
 export type Kind = Operation | DirectoryOperation | Fault | 'settle';
@@ -74,7 +80,7 @@ function roundOf(choose: Choose, arbiter: ArbiterName): PlannedStep<Kind>[] {
   ];
 }
 
-/** `isCurrent`: whether all nodes run this release. Only then are there `recentSteps`, and fewer replicas than k. */
+/** `isCurrent`: whether all nodes run this release. Only then are there `recentSteps`, reports of nodes, and fewer replicas than k. */
 export function historyOf(seed: number, isCurrent = true): FindHistory {
   if (!isCurrent) return plainHistoryOf(seed);
   const variant = chooser(seed + 0.75e9)(weighted({ plain: 14, prefixed: 1, merging: 1 }));
@@ -89,7 +95,7 @@ export function historyOf(seed: number, isCurrent = true): FindHistory {
   });
   return {
     ...history,
-    steps,
+    steps: withReports(seed, steps),
     isPrefixed: variant === 'prefixed',
     ...(choose([false, true]) && history.k === 20 && { replicas: choose([4, 5]) }),
   };

@@ -240,6 +240,19 @@ export const operations: Record<Operation, Action> = {
       if (!(await completes(scene, registering(scene, choose, name, { base })(host)))) return;
   },
 
+  /** An application reports holders as unreachable, and finds their name. That is no fault, so it excuses nothing. */
+  async 'report nodes'(scene, choose) {
+    const { timeline } = scene;
+    const [finder, name] = [choose(timeline.running), choose(names)];
+    if (finder === undefined) return;
+    const holders = timeline.holdersOf(name, scene.now).slice(0, choose([1, 3, Infinity]));
+    scene.note(finder, `reports nodes ${holders.map(({ slot }) => slot)} as unreachable`);
+    for (const { node } of holders) finder.node.unreachable(node.contact);
+    await scene.sleep(choose([0, 0, 10, 1_000]));
+    if (timeline.running.includes(finder))
+      void scene.call(finder, `find ${name}`, () => find(scene, finder, name, { fresh: true }));
+  },
+
   /** A call to the entity has failed, so the caller reports the contact and asks again. */
   unreachable(scene, choose) {
     const [finder, name] = [choose(scene.timeline.running), choose([...scene.registrations])?.name];

@@ -1,6 +1,7 @@
 // The state of one history while it runs: the timeline, and the entries of the model.
 
 import { type Contact, type DisgoverOptions, type GivenContact, idOf } from '../../../src/index.js';
+import { watchPeerRecords } from '../peer-records.js';
 import { type Print, Scene } from '../scene.js';
 import { besideSignedNames, type Kit, kits } from './arbiters.js';
 import { type Build, current } from './build.js';
@@ -84,6 +85,7 @@ export class FindScene extends Scene<FindHistory, Machine> {
       this.#optionsOf(starting),
     );
     const { node, address, transports, isClientOnly } = machine;
+    if (this.buildOf(place) === current) watchPeerRecords(this, machine, this.timeline.machines);
     node.on('displaced', ({ own, standing }) => {
       const name = nameOf.get(own.id);
       if (name === undefined || machine.hasEnded) return;

@@ -3,7 +3,7 @@
 import { type Choose, chooser, weighted } from '../../support/choose.js';
 import { conditionsOf } from '../conditions.js';
 import { slowRoundTripsMs } from '../faults.js';
-import { type History, numbered, type PlannedStep } from '../history.js';
+import { type History, numbered, type PlannedStep, withReports } from '../history.js';
 
 /** How often each kind of step comes. */
 const operations = { activate: 2, contend: 3, race: 1, passivate: 3, update: 1 };
@@ -27,7 +27,7 @@ const changes = {
 /** Faults in which the nodes see different things. Most need a quiet group, so a history has one, first or last. */
 const unevenFaults = { 'broken link': 3, sleep: 2, slow: 2, 'quick turns': 2 };
 
-export type Operation = keyof typeof operations;
+export type Operation = keyof typeof operations | 'report nodes';
 export type Change = keyof typeof changes;
 export type UnevenFault = keyof typeof unevenFaults;
 export type Kind = Operation | Change | UnevenFault;
@@ -84,7 +84,7 @@ export function historyOf(seed: number): OwnerHistory {
     hasLeases: choose([false, false, true]) || uneven.kind === 'broken link' || uneven.kind === 'sleep',
     mayBeAlone,
     startsTogether: choose([false, true]) && nodes <= K && !hasDialOnly && !mayBeAlone,
-    steps: numbered(seed, rounds.toSpliced(choose([0, 0, rounds.length]), 0, uneven)),
+    steps: withReports(seed, numbered(seed, rounds.toSpliced(choose([0, 0, rounds.length]), 0, uneven))),
     slowMs: choose(slowRoundTripsMs),
     conditions: conditionsOf(seed),
   };

@@ -31,6 +31,8 @@ export interface Group {
   readonly replicas: number;
   /** Whether holders may refuse a claimed contact as outdated, because an earlier host's clock was ahead. */
   readonly hasSkew: boolean;
+  /** Whether the address of an exited process does not refuse connections. */
+  readonly hidesExits?: boolean;
 }
 
 interface Name {
@@ -198,8 +200,8 @@ export class Model {
     const isHandedOver = ({ host, wonAt, calledAt }: Claim) =>
       wonAt < Infinity && !isRunning(host) && calledAt <= holdersChangedAt;
     if (claims.some(isHandedOver)) return false;
-    // Machines without power may still be named in answers, and then count as silent.
-    const off = this.hosts.filter(hasLostPower);
+    // Nodes that have left unnoticed may still be named in answers, and then count as silent.
+    const off = this.hosts.filter((host) => hasLostPower(host) || this.#hasLeftUnnoticed(host));
     const running = this.#listeners;
     const holders = closest([...off, ...running], position, this.#group.replicas);
     return holders.some(isRunning) && off.length < running.length;
@@ -243,6 +245,13 @@ export class Model {
     return isJudged
       ? claims.find((claim) => claim !== except && isOwner(claim) && !claim.successor)
       : undefined;
+  }
+
+  /** Whether a running node was absent when the process stopped, and can get no proof of that exit afterwards. */
+  #hasLeftUnnoticed({ stoppedAt, isClientOnly }: Host): boolean {
+    if (!this.#group.hidesExits || isClientOnly || stoppedAt === Infinity) return false;
+    const wasAbsent = (host: Host) => longAbsencesOf(host, stoppedAt).some(({ from }) => from <= stoppedAt);
+    return this.hosts.filter(isRunning).some(wasAbsent);
   }
 
   /** Whether a process has been busy, paused or cut off at `since` or later. */

@@ -92,6 +92,20 @@ export const operations: Record<Operation, Action> = {
     }
   },
 
+  /** A program reports holders as unreachable, and wants their name. That is no fault, so it excuses nothing. */
+  async 'report nodes'(scene, choose) {
+    const [machine, name] = [choose(scene.callers), choose(names)];
+    if (machine === undefined) return;
+    const closest = scene.model.holdersOf(name).slice(0, choose([1, 3, Infinity]));
+    const holders = scene.running.filter((one) => closest.includes(one));
+    scene.note(machine, `reports nodes ${slotsOf(holders)}, which hold ${name}, as unreachable`);
+    for (const { node } of holders) machine.node.unreachable(node.contact);
+    await scene.sleep(choose([0, 0, 10, 1_000]));
+    if (!scene.callers.includes(machine)) return;
+    if (choose([true, false])) claimAll(scene, choose, machine, [name]);
+    else findAt(scene, machine, name, true);
+  },
+
   update(scene, choose) {
     const actors = some(choose, [...scene.actors], 8);
     scene.note(undefined, `update of ${actors.map(({ claim }) => claim.name)}`);

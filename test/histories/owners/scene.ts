@@ -7,6 +7,7 @@ import { type Disgover, type DisgoverOptions, Identity, idOf } from '../../../sr
 import { memory } from '../../../transports/memory/index.js';
 import type { HostProcess } from '../../support/host-process.js';
 import { backlogged, hostAttested } from '../../support/unattested.js';
+import { watchPeerRecords } from '../peer-records.js';
 import { type Print, Scene } from '../scene.js';
 import { type Absence, absencesOf, type Claim, type Host, isRunning, positionOf } from './facts.js';
 import { K, lateNames, names, type OwnerHistory } from './history.js';
@@ -69,8 +70,9 @@ export class OwnerScene extends Scene<OwnerHistory, Host> {
 
   constructor(history: OwnerHistory, print?: Print) {
     super(history, print);
-    const { replicas, hasSkew } = history;
-    this.model = new Model({ k: K, replicas, hasSkew }, [...names, ...lateNames], () => this.now);
+    const { replicas, hasSkew, conditions } = history;
+    const hidesExits = (conditions?.closedPorts ?? 'refused') !== 'refused';
+    this.model = new Model({ k: K, replicas, hasSkew, hidesExits }, [...names, ...lateNames], () => this.now);
   }
 
   get running(): Machine[] {
@@ -147,6 +149,7 @@ export class OwnerScene extends Scene<OwnerHistory, Host> {
       ...options,
     });
     machine.startedAt = this.now;
+    watchPeerRecords<Machine>(this, machine, this.machines);
     this.trace(machine, `is ${machine.node.state}`);
     return machine;
   }
