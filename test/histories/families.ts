@@ -1,10 +1,10 @@
 import { actors } from './actors/family.js';
 import { agents, control } from './agents/family.js';
-import { finds } from './finds/family.js';
+import { finds, sets } from './finds/family.js';
 import { owners } from './owners/family.js';
 import type { Family } from './runner.js';
 
-const all = { finds, owners, actors, agents, control };
+const all = { finds, sets, owners, actors, agents, control };
 
 export type FamilyName = keyof typeof all;
 

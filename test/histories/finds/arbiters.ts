@@ -4,6 +4,7 @@ import { byPrefix, type RuleOptions } from '../../../arbiters/by-prefix.js';
 import type { ArbiterFunction, Contact, DisgoverOptions } from '../../../src/index.js';
 import { canonicalText } from '../../../src/plugin.js';
 import { type Build, current } from './build.js';
+import { membersOf, valuesIn } from './large-sets.js';
 import type { Rule } from './model.js';
 
 interface Data {
@@ -11,7 +12,7 @@ interface Data {
   priority?: number;
   members?: number[];
   pool?: { members: number[] };
-  workers?: Record<string, boolean>;
+  workers?: Record<string, boolean | string>;
 }
 
 export interface Kit {
@@ -84,6 +85,12 @@ const customSet = (arbiter: ArbiterFunction): Kit => ({
   valuesOf: (contact) => Object.keys(dataOf(contact).workers ?? {}).map(Number),
 });
 
+const largeSet = (leases: boolean): Kit => ({
+  ...set(leases ? 'set with leases' : 'set', ({ gSet }) => gSet({ path: 'workers', leases })),
+  fieldsOf: (value) => ({ data: { workers: membersOf(value) } }),
+  valuesOf: (contact) => valuesIn(dataOf(contact).workers ?? {}),
+});
+
 export const workersOf = (values: readonly number[]) => ({
   data: { workers: Object.fromEntries(values.map((value) => [value, true])) },
 });
@@ -123,6 +130,8 @@ export const kits = {
     compose({ rest: lastWriteWins(), fields: { 'data.members': union() } }),
   ),
   'covering set': customSet(addWorkersToGreater),
+  'large set': largeSet(false),
+  'large set with leases': largeSet(true),
 } satisfies Record<string, Kit>;
 
 /** Gives only these names to the arbiter of `options`. Names under `signed/` are signed. */
@@ -135,8 +144,8 @@ export type ArbiterName = keyof typeof kits;
 
 /** Seeds take turns. The default arbiter, and priorities with their standbys, come more often. */
 export const arbiterNames = [
-  // Only the histories of merges have the hosts that this arbiter is about.
-  ...Object.keys(kits).filter((name) => name !== 'covering set'),
+  // These arbiters need steps that only their own histories have.
+  ...Object.keys(kits).filter((name) => name !== 'covering set' && !name.startsWith('large set')),
   'vector-clock',
   'priority',
   'vector-clock',

@@ -5,7 +5,7 @@ import type { Family } from '../runner.js';
 import { changes, join } from './changes.js';
 import { checkDisplacements, checkSettled, probe } from './checks.js';
 import { directoryOperations } from './claims.js';
-import { historyOf, type Kind, names } from './history.js';
+import { historyOf, historyOfSets, type Kind, names } from './history.js';
 import { MAX_AGE_MS, SLACK_MS } from './model.js';
 import { type Action, operations } from './operations.js';
 import { FindScene } from './scene.js';
@@ -58,3 +58,5 @@ export const finds: Family<FindScene> = {
     if (scene.history.steps.at(-1)?.kind !== 'settle') await settle(scene, choose);
   },
 };
+
+export const sets: Family<FindScene> = { ...finds, name: 'sets', historyOf: historyOfSets };

@@ -4,6 +4,7 @@ import { type Choose, chooser, oneIn, weighted } from '../../support/choose.js';
 import { conditionsOf } from '../conditions.js';
 import { type History, numbered, type PlannedStep, withReports } from '../history.js';
 import { type ArbiterName, arbiterNames, kits } from './arbiters.js';
+import { isSet } from './model.js';
 
 /** How often each kind of step comes. */
 const operations = { register: 6, change: 3, move: 3, race: 2, unregister: 4, unreachable: 2 };
@@ -25,6 +26,7 @@ const recentSteps = { claim: 8, watch: 4, toggle: 1, 'update copies': 1, none: 1
 export type Operation =
   | keyof typeof operations
   | 'crowd'
+  | 'fill'
   | 'cover'
   | 'toggle'
   | 'update copies'
@@ -83,8 +85,27 @@ function roundOf(choose: Choose, arbiter: ArbiterName): PlannedStep<Kind>[] {
 /** `isCurrent`: whether all nodes run this release. Only then are there `recentSteps`, reports of nodes, and fewer replicas than k. */
 export function historyOf(seed: number, isCurrent = true): FindHistory {
   if (!isCurrent) return plainHistoryOf(seed);
-  const variant = chooser(seed + 0.75e9)(weighted({ plain: 14, prefixed: 1, merging: 1 }));
-  const history = variant === 'merging' ? mergingHistoryOf(seed) : plainHistoryOf(seed);
+  return variantOf(seed, { plain: 12, large: 2, prefixed: 1, merging: 1 });
+}
+
+/** A history whose arbiter merges. Half of them have large sets. */
+export function historyOfSets(seed: number): FindHistory {
+  return variantOf(seed, { small: 1, merging: 1, large: 2 });
+}
+
+const setNames = arbiterNames.filter((name) => isSet(kits[name].rule));
+const variants = {
+  plain: plainHistoryOf,
+  prefixed: plainHistoryOf,
+  small: (seed: number) => plainHistoryOf(seed, setNames),
+  merging: mergingHistoryOf,
+  large: largeHistoryOf,
+};
+type Variant = keyof typeof variants;
+
+function variantOf(seed: number, weights: Partial<Record<Variant, number>>): FindHistory {
+  const variant = chooser(seed + 0.75e9)(weighted(weights));
+  const history = variants[variant](seed);
   const choose = chooser(seed + 0.5e9);
   const steps = history.steps.flatMap((step) => {
     const kind = choose(weighted(recentSteps));
@@ -132,9 +153,25 @@ function mergingHistoryOf(seed: number): FindHistory {
   };
 }
 
-function plainHistoryOf(seed: number): FindHistory {
+/** A default `gSet` is filled at the start of each round, in a network with faults or in a calm one. */
+function largeHistoryOf(seed: number): FindHistory {
+  const choose = chooser(seed + 0.875e9);
+  const arbiter = choose(weighted({ 'large set': 2, 'large set with leases': 1 }));
+  const history = oneIn(choose, 3) ? mergingHistoryOf(seed) : plainHistoryOf(seed, [arbiter]);
+  const steps = history.steps.flatMap(({ kind, waitMs = 0 }, at): PlannedStep<Kind>[] => {
+    // No host can register all members of a large set.
+    const step = { kind: kind === 'cover' ? 'fill' : kind, waitMs };
+    const startsRound = at === 0 || history.steps[at - 1]?.kind === 'settle';
+    return startsRound ? [{ kind: 'fill', waitMs: choose(calmWaits) }, step] : [step];
+  });
+  // Each holder merges the set at each change, so twenty holders would take minutes.
+  const size = history.nodes <= 8 ? { nodes: 8 } : { nodes: 16, k: 4 };
+  return { ...history, ...size, arbiter, hasBulk: false, steps: numbered(seed, steps) };
+}
+
+function plainHistoryOf(seed: number, arbiters = arbiterNames): FindHistory {
   const choose = chooser(seed);
-  const arbiter = arbiterNames[seed % arbiterNames.length] as ArbiterName;
+  const arbiter = arbiters[seed % arbiters.length] as ArbiterName;
   const [nodes, k] = choose(sizes).split(' ').map(Number) as [number, number];
   const hasKeys = oneIn(choose, nodes <= 8 ? 8 : 20) || arbiter === 'signed';
   const rounds = nodes === 60 || (nodes === 25 && hasKeys) ? 1 : 2;

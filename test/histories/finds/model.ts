@@ -132,7 +132,8 @@ export function faultOf(entries: readonly Entry[], want: Expected, values: reado
     if (want.canMiss) return undefined;
     return want.must.length === 0 && want.kept.length > 0 ? 'set has vanished' : 'miss of a living id';
   }
-  const wrong = values.find((value) => !want.may.includes(value));
+  // A part of a batch (`large-sets.ts`) is allowed wherever the batch is, but is not enough where the batch is demanded.
+  const wrong = values.map(Math.abs).find((value) => !want.may.includes(value));
   if (wrong !== undefined) {
     const entry = entries.findLast((one) => one.values.includes(wrong));
     if (entry === undefined) return 'value that was never registered';

@@ -1,10 +1,11 @@
 // The calls of applications. Most run beside the next steps, so that faults and other calls overlap with them.
 
 import type { Contact, GivenContact } from '../../../src/index.js';
-import type { Choose } from '../../support/choose.js';
+import { type Choose, some } from '../../support/choose.js';
 import { workersOf } from './arbiters.js';
 import { checkRegistered, checkRejection, find } from './checks.js';
 import { BULK, names, type Operation } from './history.js';
+import { FIRST_BATCH, isBatch, MAX_BATCHES } from './large-sets.js';
 import { type Entry, isSet, SLACK_MS } from './model.js';
 import type { FindScene, Registration } from './scene.js';
 import type { Machine } from './timeline.js';
@@ -26,6 +27,8 @@ interface Origin {
   readonly copied?: readonly number[];
   /** An earlier result of `register`, of which the host replaces only the data. */
   readonly base?: Contact;
+  /** Whether the host adds a whole batch to a large set. */
+  readonly addsBatch?: boolean;
 }
 
 /** Returns the call, so that its choices are made at the step even if it starts later. */
@@ -33,10 +36,10 @@ export function registering(
   scene: FindScene,
   choose: Choose,
   name: string,
-  { copied = [], base }: Origin = {},
+  { copied = [], base, addsBatch }: Origin = {},
 ): (host: Machine) => Promise<void> {
   const { kit } = scene;
-  const value = scene.newValue(choose(numbers));
+  const value = scene.newValue(choose(numbers), addsBatch ? FIRST_BATCH : undefined);
   const rank = kit.isVersioned || isSet(kit.rule) ? 0 : choose([0, 1, 1, 2, 3]);
   const ttlMs = choose([10_000, 30_000, ...Array<number>(8).fill(HOUR_MS)]);
   const fields = copied.length > 0 ? workersOf([...copied, value]) : kit.fieldsOf(value, rank);
@@ -186,6 +189,19 @@ export const operations: Record<Operation, Action> = {
     const name = choose(names);
     for (const host of new Set(Array.from({ length: 8 }, () => choose(scene.timeline.running))))
       if (host !== undefined) void registering(scene, choose, name)(host);
+  },
+
+  /** Hosts add a batch each to a large set, at once or in turn. */
+  async fill(scene, choose) {
+    const [name, gapMs] = [choose(names.slice(0, 2)), choose([0, 0, 20, 1_000])];
+    for (const host of some(choose, scene.timeline.running, choose([6, 8, MAX_BATCHES]))) {
+      const entries = scene.entriesOf(name).filter(({ values }) => values.some(isBatch));
+      if (new Set(entries.flatMap(({ values }) => values.filter(isBatch))).size >= MAX_BATCHES) return;
+      // Without leases, a host's part keeps its earlier members, and has no room for a second batch.
+      if (scene.kit.rule === 'set' && scene.registrationOf(host, name)?.entry.values.some(isBatch)) continue;
+      void registering(scene, choose, name, { addsBatch: true })(host);
+      await scene.sleep(gapMs);
+    }
   },
 
   /** One of the hosts of a set that has merged registers all of its members, and one more. Then it may leave. */

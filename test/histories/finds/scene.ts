@@ -68,9 +68,9 @@ export class FindScene extends Scene<FindHistory, Machine> {
     return [...this.registrations].find((one) => one.host === host && one.name === name);
   }
 
-  /** An unused value of four digits, so that values and their texts have one order. */
-  newValue(wanted: number): number {
-    let value = 1_000 + (wanted % 8_000);
+  /** An unused value with as many digits as `first`, so that values and their texts have one order. */
+  newValue(wanted: number, first = 1_000): number {
+    let value = first + (wanted % 8_000);
     while (this.#values.has(value)) value++;
     this.#values.add(value);
     return value;
