@@ -64,8 +64,10 @@ export function boundedUnion({ maxEntries, maxBytes, entryBytes }: Bounds): Fiel
       return lone && written(bounded(lone));
     }
     // Bound each side first, so that an oversized value cannot beat one that fits.
-    const both = joined(bounded(current), bounded(arriving));
-    return written(bounded(both));
+    const result = bounded(joined(bounded(current), bounded(arriving)));
+    // A list is written anew, which sorts it.
+    if (result.isMap && result === current) return incumbent;
+    return result.isMap && result === arriving ? candidate : written(result);
   }
 
   return {
@@ -117,11 +119,14 @@ function joined(a: Entries, b: Entries): Entries {
     const [map, list] = a.isMap ? [a, b] : [b, a];
     return map.byKey.size === 0 && list.byKey.size > 0 ? list : map;
   }
-  const byKey = new Map(a.byKey);
-  for (const entry of b.byKey.values()) {
-    const known = byKey.get(entry.key);
-    if (known === undefined || compareValues(known, entry) < 0) byKey.set(entry.key, entry);
-  }
+  const [larger, smaller] = a.byKey.size < b.byKey.size ? [b, a] : [a, b];
+  const news = [...smaller.byKey.values()].filter((entry) => {
+    const known = larger.byKey.get(entry.key);
+    return known === undefined || compareValues(known, entry) < 0;
+  });
+  if (news.length === 0) return larger;
+  const byKey = new Map(larger.byKey);
+  for (const entry of news) byKey.set(entry.key, entry);
   return { isMap: a.isMap, byKey };
 }
 
@@ -159,7 +164,14 @@ function readEntries(value: object): Entries {
 
 /** Two bytes for the colon and the comma. */
 function entryOf(key: string, value: string, source: unknown): Entry {
-  return { key, value, bytes: utf8(key + value).length + 2, source };
+  return { key, value, bytes: lengthOf(key) + lengthOf(value) + 2, source };
+}
+
+/** Most text is ASCII, which need not be encoded. */
+const ASCII = /^[ -~]*$/;
+
+function lengthOf(text: string): number {
+  return ASCII.test(text) ? text.length : utf8(text).length;
 }
 
 function written({ isMap, byKey }: Entries): unknown {
@@ -171,6 +183,7 @@ function written({ isMap, byKey }: Entries): unknown {
 /** 32-bit FNV-1a (draft-eastlake-fnv). */
 function hashOf(text: string): number {
   let hash = 0x811c9dc5;
-  for (const byte of utf8(text)) hash = Math.imul(hash ^ byte, 0x01000193);
+  const bytes = ASCII.test(text) ? undefined : utf8(text);
+  for (let i = 0; i < (bytes ?? text).length; i++) hash = Math.imul(hash ^ (bytes?.[i] ?? text.charCodeAt(i)), 0x01000193);
   return hash >>> 0;
 }

@@ -10,6 +10,7 @@
 // Invariant: a large set is never a registration, and it travels only as the `exact` of a response that was asked for
 // it. An abridged set is a subset of the whole, so merging the two loses nothing.
 
+import { equalBytes } from '../../base/id/bytes.js';
 import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { ArbiterFunction, LargeSetRules } from '../../base/contracts/arbiter.js';
 import { Refusal } from '../../base/errors.js';
@@ -45,7 +46,7 @@ export class LargeSets {
   abridge(merge: EncodedContact): EncodedContact {
     const rules = this.rulesOf(merge.id);
     if (rules === undefined) return merge;
-    if (this.#last?.whole !== merge.bytes) {
+    if (this.#last === undefined || !equalBytes(this.#last.whole, merge.bytes)) {
       const abridged = EncodedContact.encode(rules.abridged.arbiter(undefined, merge.contact));
       this.#last = { whole: merge.bytes, abridged: abridged instanceof Refusal ? merge : abridged };
     }

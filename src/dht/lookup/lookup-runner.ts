@@ -132,6 +132,9 @@ export function isIncompleteLookup(error: unknown): error is DisgoverError {
   return error instanceof DisgoverError && INCOMPLETE_LOOKUP.has(error.code);
 }
 
+/** A large set takes this long at 250 kbit/s. */
+const LARGE_SET_MS = 1_000;
+
 export class LookupRunner {
   readonly k: number;
   readonly replicas: number;
@@ -315,9 +318,10 @@ export class LookupRunner {
       const response = this.#deps.findNode(contact, request, { signal }, toldBy?.contact);
       return afterCheck(response, contact, checkResponse);
     };
-    const lateMs = (peer: LookupPeer) => {
+    const lateMs: DriverDeps['lateMs'] = (peer, inFlight) => {
       const mayAskHost = peer.isLikelyHolder && checkResponse !== undefined;
-      return this.#lateMs(peer, mayAskHost ? CONFIRM_ROUND_TRIPS : 0);
+      const usualMs = this.#lateMs(peer, mayAskHost ? CONFIRM_ROUND_TRIPS : 0);
+      return currentQuery().freshness?.readsLargeSet ? usualMs + largeSetAllowanceMs(inFlight) : usualMs;
     };
     // Only a find waits long enough to blame a node. In other lookups the request goes on, and its own outcome decides.
     const onGivenUp: DriverDeps['onGivenUp'] = ({ contact }, error, askedAt) => {
@@ -424,4 +428,13 @@ function afterCheck(
     const pendingCheck = checkResponse(nodes, from);
     return pendingCheck === undefined ? nodes : pendingCheck.then(() => nodes);
   });
+}
+
+/**
+ * A large set may be late because our own link is slow, and each further request would then add 32 KiB to its queue. So
+ * the more requests are late already, the longer the next one may take.
+ */
+function largeSetAllowanceMs(inFlight: Iterable<LookupPeer>): number {
+  const lateCount = [...inFlight].filter(({ state }) => state === 'late').length;
+  return Math.min(lateCount * LARGE_SET_MS, limits.requestFirstMs);
 }

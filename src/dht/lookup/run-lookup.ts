@@ -28,7 +28,7 @@ export interface DriverDeps {
   /** Sends the request. Rejects when the peer does not answer. */
   readonly findNode: (peer: LookupPeer, signal: Abortable) => Promise<Nodes>;
   /** How long the peer may take to respond before it counts as late, and the lookup asks another node. */
-  readonly lateMs: (peer: LookupPeer) => number;
+  readonly lateMs: (peer: LookupPeer, inFlight: Iterable<LookupPeer>) => number;
   /** Called when the lookup stops waiting for the peer. */
   readonly onGivenUp?: (peer: LookupPeer, error: DisgoverError, askedAt: number) => void;
   /** Whether a lookup may ask the node. False for our own node, and for one that has recently failed or closed. */
@@ -164,7 +164,7 @@ class Driver implements Waiter {
   #ask(peer: LookupPeer): void {
     const { now, lateMs, findNode } = this.#deps;
     const sentAt = now();
-    this.#lookup.recordRequest(peer, sentAt + lateMs(peer));
+    this.#lookup.recordRequest(peer, sentAt + lateMs(peer, this.#sentAtByPeer.keys()));
     this.#sentAtByPeer.set(peer, sentAt);
     findNode(peer, this.#requestScope).then(
       (nodes) => this.#onRequestSettled({ type: 'answered', peer, nodes, ms: now() - sentAt }),

@@ -196,6 +196,7 @@ export class PendingRequests {
       const { code, detail } = faultOfPeer(reply.code, 'error');
       return this.fail(reply.requestId, new RequestRefused(code, detail));
     }
+    if (reply.type === 'nodes' && reply.exact?.contact.isLarge) this.#node.roundTrip.largeReplyAt = this.#node.now();
     const pending = this.#inFlight(reply.requestId);
     if (pending === undefined) return this.#isLate(reply.requestId);
     const { outgoing } = pending;
@@ -328,8 +329,10 @@ export class PendingRequests {
     this.#cancelAlarm();
     const now = this.#node.now();
     // A peer that still answers earlier requests is busy, not silent (RFC 6298 §5.3).
-    for (const pending of this.#pending)
+    for (const pending of this.#pending) {
       if (pending.requestId > this.#repliedId) pending.restart(this.#repliedAt, this.#usualMs);
+      pending.restart(this.#node.roundTrip.largeReplyAt, this.#usualMs);
+    }
     const due = this.#all().filter(({ deadline }) => deadline <= now);
     if (due.some(isMissed)) this.#session.roundTrip.missed();
     for (const pending of due) {

@@ -80,6 +80,8 @@ const PEERS_TO_COMPARE = 2;
  * are ignored while the two latest other peers were fast. Under overload, the second slow peer already counts.
  */
 export class SharedRoundTrip extends RoundTrip {
+  /** When the last large set arrived. While they keep coming, other replies may be queued behind them on our own link. */
+  largeReplyAt = Number.NEGATIVE_INFINITY;
   readonly #onSample: ((ms: number) => void) | undefined;
   /** The last samples of the peers that have responded last, the latest first. */
   readonly #latest: { peer: unknown; ms: number }[] = [];

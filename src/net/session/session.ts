@@ -324,6 +324,8 @@ export class Session implements RequestChannel {
 
   /** Ends a link that died silently (a firewall dropped it, the peer lost power). Its requests time out. */
   endSilent(): void {
+    // A link that is in the middle of a frame is only slow, and limits.frameMs applies to it.
+    if (this.#frameAlarm !== undefined) return;
     this.close('TIMEOUT', 'nothing arrived while a response was due', 'IDLE');
   }
 
