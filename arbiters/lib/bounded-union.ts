@@ -184,6 +184,7 @@ function written({ isMap, byKey }: Entries): unknown {
 function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   const bytes = ASCII.test(text) ? undefined : utf8(text);
-  for (let i = 0; i < (bytes ?? text).length; i++) hash = Math.imul(hash ^ (bytes?.[i] ?? text.charCodeAt(i)), 0x01000193);
+  for (let i = 0; i < (bytes ?? text).length; i++)
+    hash = Math.imul(hash ^ (bytes?.[i] ?? text.charCodeAt(i)), 0x01000193);
   return hash >>> 0;
 }

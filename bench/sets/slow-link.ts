@@ -1,4 +1,4 @@
-// A client finds many large sets at once, while all traffic of the group shares one slow link.
+// A client finds many large sets at once, while all that the holders send to it shares one slow link.
 
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -10,6 +10,7 @@ import type { Pool } from './pools.js';
 
 const SETS = 8;
 const ROUNDS = 3;
+const PORT_RANGE = '/proc/sys/net/ipv4/ip_local_port_range';
 
 export async function overSlowLink(given: Pool & { readonly kbits: number }): Promise<Figure[]> {
   // Loopback's large packets and buffers would hide the queue from the sender.
@@ -24,6 +25,7 @@ async function measure(
   { hosts, workers, replicas, kbits }: Pool & { readonly kbits: number },
 ): Promise<Figure[]> {
   const nodes: Disgover[] = [];
+  writeFileSync(PORT_RANGE, '32768 60999');
   const options = () => ({
     replicas,
     seeds: nodes.map(({ contact }) => contact),
@@ -34,6 +36,8 @@ async function measure(
     nodes.push(await Disgover.start({ transport: transport({}), ...options() }));
   for (const [i, node] of nodes.entries())
     for (const name of names) await node.register({ ...partOf(i, workers), name });
+  // The filter below recognises the client by its ports.
+  writeFileSync(PORT_RANGE, '61440 65535');
   const client = await Disgover.start({ transport: transport({ listen: false }), ...options() });
   let closedLinks = 0;
   client.extend({
@@ -44,7 +48,9 @@ async function measure(
   });
 
   const tc = (line: string) => execFileSync('tc', line.split(' '));
-  tc(`qdisc add dev lo root tbf rate ${kbits}kbit burst 8kb latency 200ms`);
+  tc('qdisc add dev lo root handle 1: htb');
+  tc(`class add dev lo parent 1: classid 1:1 htb rate ${kbits}kbit`);
+  tc('filter add dev lo parent 1: protocol ip u32 match ip dport 61440 0xf000 flowid 1:1');
   let [whole, slowestMs] = [0, 0];
   for (let round = 0; round < ROUNDS; round++) {
     const startedAt = performance.now();

@@ -6,6 +6,7 @@ import { union } from '../../arbiters/union.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { idOf } from '../../src/index.js';
 import { type Arbiter, type Contact, descriptionOf } from '../../src/plugin.js';
+import { checkArbiter } from '../../src/testing/index.js';
 import { expectRefusal } from '../support/expect-code.js';
 import { sized } from '../support/size.js';
 import { namesIn, workersOf } from '../support/worker-pools.js';
@@ -44,6 +45,11 @@ describe('a gSet without bounds', () => {
     expect(descriptionOf(large.arbiter)).to.equal(
       'g-set {"maxBytes":2048,"maxEntries":256,"path":"workers"}',
     );
+  });
+
+  it('passes the checker with samples that are too large together', () => {
+    const samples = [0, 1, 2].map((host) => ({ data: { workers: workersOf(host, 45) } }));
+    expect(checkArbiter(large, { samples, runs: 5 }).broken).to.deep.equal([]);
   });
 
   it('stays small as the rest of compose', () => {

@@ -10,10 +10,10 @@
 // Invariant: a large set is never a registration, and it travels only as the `exact` of a response that was asked for
 // it. An abridged set is a subset of the whole, so merging the two loses nothing.
 
-import { equalBytes } from '../../base/id/bytes.js';
 import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { ArbiterFunction, LargeSetRules } from '../../base/contracts/arbiter.js';
 import { Refusal } from '../../base/errors.js';
+import { equalBytes } from '../../base/id/bytes.js';
 import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 

@@ -196,7 +196,8 @@ export class PendingRequests {
       const { code, detail } = faultOfPeer(reply.code, 'error');
       return this.fail(reply.requestId, new RequestRefused(code, detail));
     }
-    if (reply.type === 'nodes' && reply.exact?.contact.isLarge) this.#node.roundTrip.largeReplyAt = this.#node.now();
+    if (reply.type === 'nodes' && reply.exact?.contact.isLarge)
+      this.#node.roundTrip.largeReplyAt = this.#node.now();
     const pending = this.#inFlight(reply.requestId);
     if (pending === undefined) return this.#isLate(reply.requestId);
     const { outgoing } = pending;

@@ -324,8 +324,9 @@ export class Session implements RequestChannel {
 
   /** Ends a link that died silently (a firewall dropped it, the peer lost power). Its requests time out. */
   endSilent(): void {
-    // A link that is in the middle of a frame is only slow, and limits.frameMs applies to it.
-    if (this.#frameAlarm !== undefined) return;
+    // The link may be only slow: it is within a frame, which has its own deadline, or large sets take up the bandwidth.
+    const { now, roundTrip } = this.#host;
+    if (this.#frameAlarm !== undefined || now() - roundTrip.largeReplyAt < limits.requestFirstMs) return;
     this.close('TIMEOUT', 'nothing arrived while a response was due', 'IDLE');
   }
 

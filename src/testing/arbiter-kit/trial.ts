@@ -1,5 +1,6 @@
 // Calls the arbiter as the engine does: it passes copies and validates the result.
 
+import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { quoteThrown, Refusal, typeName } from '../../base/errors.js';
@@ -34,7 +35,7 @@ export function decideBy(arbiter: ArbiterFunction, globals = USUAL, isReversed =
     const arriving = copyOf(candidate);
     const { id } = arriving;
     const result = within(globals, () => call(arbiter, before, arriving));
-    return textOfResult(result, id, [candidate, incumbent]);
+    return textOfResult(result, id, [candidate, incumbent], arbiterFor(arbiter, id).largeSet !== undefined);
   };
 }
 
@@ -47,13 +48,18 @@ function call(arbiter: ArbiterFunction, incumbent: Contact | undefined, candidat
 }
 
 /** `known` holds the texts of valid contacts, which need no further check. */
-function textOfResult(result: unknown, id: string, known: readonly (Text | undefined)[]): Text {
+function textOfResult(
+  result: unknown,
+  id: string,
+  known: readonly (Text | undefined)[],
+  mayBeLarge: boolean,
+): Text {
   if (catchRejection(result)) throw new Refusal('ARBITER_BAD_RESULT', 'returns a promise');
   if (typeof result !== 'object' || result === null)
     throw new Refusal('ARBITER_BAD_RESULT', `returns ${typeName(result)}`);
   const text = canonicalJson(result);
   if (known.includes(text as Text)) return text as Text;
-  const encoded = EncodedContact.encode(result);
+  const encoded = mayBeLarge ? EncodedContact.encodeMerge(result) : EncodedContact.encode(result);
   if (encoded instanceof Refusal)
     throw new Refusal('ARBITER_BAD_RESULT', `returns no contact: ${encoded.detail}`);
   if (encoded.id !== id) throw new Refusal('BAD_ID', `returns the id ${encoded.id}`);
