@@ -9,6 +9,7 @@ import {
   utf8,
   withSets,
 } from '../../src/plugin.js';
+import { FORBIDDEN_KEYS } from './field-path.js';
 import type { FieldRule } from './field-rules.js';
 
 export interface Bounds {
@@ -138,15 +139,18 @@ function isSet(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
 }
 
-/** A node merges many small parts into one large set, which it passes as the same frozen object each time. */
-let lastLargeSet: { readonly value: object; readonly entries: Entries } | undefined;
+/** A node merges many parts into the same few large sets, which it passes as frozen objects. */
+const recentSets: { readonly value: object; readonly entries: Entries }[] = [];
+const RECENT_SETS = 4;
 const WORTH_KEEPING = 64;
 
 function entriesOf(value: unknown): Entries | undefined {
   if (!isSet(value)) return undefined;
-  if (lastLargeSet?.value === value) return lastLargeSet.entries;
+  const known = recentSets.find((recent) => recent.value === value);
+  if (known !== undefined) return known.entries;
   const entries = readEntries(value);
-  if (entries.byKey.size >= WORTH_KEEPING && isDeeplyFrozen(value)) lastLargeSet = { value, entries };
+  const isWorthKeeping = entries.byKey.size >= WORTH_KEEPING && isDeeplyFrozen(value);
+  if (isWorthKeeping && recentSets.unshift({ value, entries }) > RECENT_SETS) recentSets.pop();
   return entries;
 }
 
@@ -156,6 +160,8 @@ function isDeeplyFrozen(value: unknown): boolean {
 
 function readEntries(value: object): Entries {
   const isMap = !Array.isArray(value);
+  // This throws for the keys that no contact may have.
+  if (FORBIDDEN_KEYS.some((key) => Object.hasOwn(value, key))) canonicalText(value);
   const entries = isMap
     ? Object.entries(value).map((pair) => entryOf(canonicalText(pair[0]), canonicalText(pair[1]), pair))
     : value.map((item) => entryOf(canonicalText(item), '', item));

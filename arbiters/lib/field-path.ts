@@ -4,12 +4,12 @@ import { type Contact, DisgoverError, quote } from '../../src/plugin.js';
 
 export type Path = readonly string[];
 
-const FORBIDDEN = ['', '__proto__', 'constructor', 'prototype'];
+export const FORBIDDEN_KEYS: readonly string[] = ['__proto__', 'constructor', 'prototype'];
 
 /** Splits a dotted path such as `'data.workerNodes'`. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function parsePath(name: string): Path {
   const path = name.split('.');
-  if (path.some((key) => FORBIDDEN.includes(key)) || path[0] === 'id') {
+  if (path.some((key) => key === '' || FORBIDDEN_KEYS.includes(key)) || path[0] === 'id') {
     throw new DisgoverError('BAD_OPTION', `fields: expected a dotted path in a contact, got ${quote(name)}`);
   }
   return path;

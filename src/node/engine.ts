@@ -1,6 +1,5 @@
 // Creates the parts of one node and connects them. The public API is in disgover.ts.
 
-import { isPage } from '#platform';
 import { serve } from '#serving';
 import type { Contact } from '../base/contracts/contact.js';
 import type { TransportInfo } from '../base/contracts/transport.js';
@@ -126,7 +125,6 @@ export class Engine extends WithOptions {
     isDialable: (contact) => this.self.canDial(contact),
     hintBytes: this.options.hintBytes,
     refreshMs: this.options.refreshMs,
-    fillsBuckets: !isPage,
     isClientOnly: () => this.self.isClientOnly,
     peers: this.peers,
     events: this.dispatcher,

@@ -9,6 +9,7 @@ import { utf8 } from '../../src/base/id/bytes.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { expectRefusal, expectThrowsCode } from '../support/expect-code.js';
 import { sized } from '../support/size.js';
+import { workersOf } from '../support/worker-pools.js';
 
 /** The contact of a peer that wrote its JSON by hand. */
 const received = (fields: string) => EncodedContact.ofBytes(utf8(`\u0003foo${fields}`));
@@ -83,9 +84,9 @@ describe('hostile contacts at the arbiters', () => {
 
     it('does not grow without bound', () => {
       let stored = incumbent;
-      for (let i = 0; i < sized(300, 2_000); i++)
-        stored = union(stored, contact(`{"data":{"workerNodes":{"worker-${i}":${i}}}}`));
-      expect(EncodedContact.from(stored).bytes.length).to.be.at.most(3_072);
+      for (let host = 0; host < sized(30, 200); host++)
+        stored = union(stored, contact(JSON.stringify({ data: { workerNodes: workersOf(host, 50) } })));
+      expect(JSON.stringify(stored).length).to.be.within(30_000, 32_768);
     });
   });
 });

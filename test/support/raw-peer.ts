@@ -296,7 +296,7 @@ class Fields {
     const ttlSeconds = this.u32();
     return { contact: this.contact(), ttlSeconds };
   };
-  optional = (): RawContact | undefined => (this.u8() === 1 ? this.contact() : undefined);
+  optional = (): RawContact | undefined => (this.u8() > 0 ? this.contact() : undefined);
   contacts = (count: number): RawContact[] => Array.from({ length: count }, () => this.contact());
 
   /** As many as there are up to the end. */

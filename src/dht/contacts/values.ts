@@ -194,8 +194,9 @@ export class Values {
     if (newContacts.length === 0) return merge;
     const mergeOfNew = this.#mergeInHalves(newContacts);
     const result = arbitration.decide(merge, mergeOfNew);
-    // This shortcut changes the order of the arbiter's inputs, so use it only if both orders give one result.
-    const isCommutative = result.equals(arbitration.decide(mergeOfNew, merge));
+    // This shortcut changes the order of the arbiter's inputs, so use it only if both orders give one result. Only
+    // `gSet` makes large sets, and it needs no such test.
+    const isCommutative = result.isLarge || result.equals(arbitration.decide(mergeOfNew, merge));
     return isCommutative ? result : undefined;
   }
 

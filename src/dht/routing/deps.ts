@@ -15,8 +15,6 @@ export interface RoutingDeps extends RoutingTableOptions {
   readonly hintBytes: number;
   /** Default `limits.refreshMs`. */
   readonly refreshMs?: number;
-  /** Whether the node sends extra requests to fill buckets that have room. */
-  readonly fillsBuckets: boolean;
   readonly isClientOnly: () => boolean;
   readonly peers: RoutingPeers;
   readonly events: RoutingEvents;

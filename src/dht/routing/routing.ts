@@ -1,6 +1,7 @@
 // The nodes that we know: the routing table, the replacement cache, the hints and the quarantine.
 // `node-checks.ts` tests their liveness, `lost-nodes.ts` waits for their return, and `filler.ts` finds more.
 
+import { isPage } from '#platform';
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import { closestOf } from '../../base/id/closest-list.js';
@@ -67,7 +68,8 @@ export class Routing implements CheckedTable {
   readonly #checks: NodeChecks;
   readonly #lostNodes: LostNodes;
   readonly #refreshState: RefreshState;
-  readonly #filler: Filler;
+  /** A web page does not fill its buckets. */
+  readonly #filler: Filler | undefined;
   /** Reset when a table entry is added, removed, fails or recovers. */
   #cachedNetworkSize: number | undefined;
   #maintenanceAlarm: Alarm | undefined;
@@ -90,13 +92,15 @@ export class Routing implements CheckedTable {
       onNodeReturned: (contact) => void this.#checks.askForNeighbours(contact),
     });
     this.#refreshState = new RefreshState(deps.own);
-    this.#filler = new Filler({
-      ...deps,
-      table: this.#table,
-      refreshState: this.#refreshState,
-      bucketsToFill: () => this.#bucketsToFill(),
-      isEligible: (contact) => this.#isNewAndAskable(contact),
-    });
+    this.#filler = isPage
+      ? undefined
+      : new Filler({
+          ...deps,
+          table: this.#table,
+          refreshState: this.#refreshState,
+          bucketsToFill: () => this.#bucketsToFill(),
+          isEligible: (contact) => this.#isNewAndAskable(contact),
+        });
   }
 
   get size(): number {
@@ -345,7 +349,7 @@ export class Routing implements CheckedTable {
     this.#checks.cancelQueued(contact);
     if (this.hasOtherAddress(contact)) return;
     this.#quarantineClosedNode(contact);
-    this.#filler.forget(contact);
+    this.#filler?.forget(contact);
     this.#forgetNode(contact);
     if (this.size < FEW_ENTRIES) this.#askNeighboursForMoreNodes();
     this.#deps.events.onReplaced(contact);
@@ -490,7 +494,7 @@ export class Routing implements CheckedTable {
 
   /** Starts to fill the buckets that have room and have seen no recent lookup. */
   refresh(): void {
-    if (this.#deps.fillsBuckets && !this.#isClosed && this.#bucketsToFill().length > 0) this.#filler.start();
+    if (this.#filler && !this.#isClosed && this.#bucketsToFill().length > 0) this.#filler.start();
   }
 
   /** Verifies as many waiting nodes as their buckets have room for. Majorities need that: they count only the table. */
@@ -568,7 +572,7 @@ export class Routing implements CheckedTable {
     this.#isClosed = true;
     this.#maintenanceAlarm?.cancel();
     this.#livenessCheckAlarm?.cancel();
-    this.#filler.close();
+    this.#filler?.close();
     this.#lostNodes.close();
     this.#checks.close();
   }

@@ -45,7 +45,6 @@ class Table {
       arbitrate: (_incumbent, candidate) => candidate,
       isDialable: (contact) => addressesOf(contact).length > 0,
       hintBytes: 100_000,
-      fillsBuckets: true,
       isClientOnly: () => false,
       peers: {
         ping: this.#ping,
