@@ -642,13 +642,12 @@ describe('a node that dials', () => {
       wrong.hello({ parts: parts(keys, group) });
       wrong.send(proof(wrong, keys, group));
       expect(await wrong.expectEnd()).to.equal('ID_MISMATCH');
-      const victim = await starting;
-      await victim.runtime.advance(2_000);
       const right = await listener.accept();
       await right.expect('hello');
       right.hello({ parts: parts(keys, group) });
       right.send(proof(right, keys, group));
       right.serve();
+      const victim = await starting;
       await victim.until(() => victim.sizes.table === 1);
       expect(victim.node.snapshot().nodes.map(({ id }) => id)).to.deep.equal([keys.id]);
       await listener.close();
