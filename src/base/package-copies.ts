@@ -6,7 +6,7 @@
 // `recogniseInCopies`. Caches need neither. Copies may be of different releases, so a name that is used here must keep
 // its meaning, and such a class must keep its public members.
 
-// biome-ignore lint/style/noRestrictedGlobals: the copies have nothing else in common
+// biome-ignore lint/style/noRestrictedGlobals: `globalThis` is the only object that all copies of the package share
 const realm: object = globalThis;
 
 /** The value that the first copy gave for `name`. */

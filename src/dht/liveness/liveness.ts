@@ -4,10 +4,10 @@
 // be running behind a partition. A node that has provably exited (`evidence.ts`) is `gone`. Lookups skip
 // both kinds, so finds and claims need these records to tell a departed holder from an unreachable one.
 //
-// Invariant: a node that lookups skip, or that the routing table drops, is silent or gone. Otherwise a holder would be
-// neither asked nor counted as missing, and a name could get two owners. So whoever skips or drops a node records why,
-// and the response that ends a silence also ends the quarantine. A node that has provably exited
-// must not count, so it may go unrecorded.
+// Invariant: a node that lookups skip, or that the routing table drops, is recorded as silent or gone. Without that
+// record, a claim would neither ask that holder nor count it as missing, and a name could get two owners. Code that
+// skips or drops a node must therefore record the reason. A response from the node ends both its silence and its
+// quarantine. Only a node that has provably exited needs no record, because claims must not count it as missing.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { DisgoverError } from '../../base/errors.js';
