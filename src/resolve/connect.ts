@@ -42,8 +42,7 @@ export async function connect(pools: Pools, name: string, options: ConnectOption
 
 export function deferredSocket(pools: Pools, name: string, options: ConnectOptions): NodeSocket {
   const open = opener('socket', pools, name, options);
-  // The hooks of clients are declared with `net.Socket`.
-  return new DeferredSocket(open, pools.runtime, options.signal) as unknown as NodeSocket;
+  return new DeferredSocket(open, pools.runtime, options.signal) as Socket as NodeSocket;
 }
 
 /** Checks the options, and returns the function that tries the endpoints. */

@@ -1,24 +1,30 @@
 // A socket that exists before its address is known, for clients whose socket hook cannot wait.
 //
-// A `net.Socket` is destroyed by its first failed attempt, so it could not try a second endpoint. This stream stands in
+// A `net.Socket` is destroyed by its first failed attempt, so it could not try a second endpoint. This one stands in
 // front of the socket that succeeds. It passes on no byte before then, and stays with that one connection until it
 // closes, so a client's session never continues at another instance.
 //
 // It starts to connect at its first use. Most clients expect a socket that is connecting already, and write to it or
 // wait for it. But `pg` asks for the socket in its constructor, and would miss any event before its own `connect()`.
+//
+// `tls.connect({ socket })` takes over the handle of a `net.Socket`, which then emits nothing but `close`. Any other stream
+// is piped instead, so it and the TLS socket would both emit each error. Hence this class is a `net.Socket`, and shows
+// the handle of its connection as its own. The inherited getters, such as `remoteAddress`, read that handle too.
 
-import type { Socket } from 'node:net';
-import { Duplex } from 'node:stream';
+import { Socket } from 'node:net';
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
 import { DisgoverError } from '../base/errors.js';
 import { onAbort } from '../base/runtime/abort.js';
 
 type Done = (error?: Error | null) => void;
+type Write = { readonly chunk: Buffer | string; readonly encoding: BufferEncoding };
 type Open = (signal: AbortSignal) => Promise<Socket>;
 
 const CONNECT_EVENTS: readonly unknown[] = ['connect', 'ready', 'secureConnect'];
+const SHARED_PROPERTIES = ['_handle', 'bytesRead', 'bytesWritten'];
 
-export class DeferredSocket extends Duplex {
+export class DeferredSocket extends Socket {
+  override connecting = true;
   readonly #open: Open;
   readonly #runtime: Runtime;
   readonly #signal: AbortSignal | undefined;
@@ -28,13 +34,14 @@ export class DeferredSocket extends Duplex {
   /** The timer of `setTimeout` while connecting. */
   #timer: Timer | undefined;
   #socket: Socket | undefined;
+  #socketClosed: Promise<unknown> | undefined;
   /** The write or the end that waits for the connection. The stream queues any later ones. */
   #waiting: { run(socket: Socket): void; readonly done: Done } | undefined;
   #hasStarted = false;
 
   /** `signal` ends the attempts, and has no effect once the socket is connected. */
   constructor(open: Open, runtime: Runtime, signal: AbortSignal | undefined) {
-    super({ allowHalfOpen: false });
+    super();
     this.#open = open;
     this.#runtime = runtime;
     this.#signal = signal;
@@ -43,86 +50,38 @@ export class DeferredSocket extends Duplex {
     });
   }
 
-  get connecting(): boolean {
-    return this.#socket === undefined && !this.destroyed;
-  }
-
-  get pending(): boolean {
-    return this.#socket?.pending ?? true;
-  }
-
-  get readyState(): Socket['readyState'] {
-    return this.connecting ? 'opening' : (this.#socket?.readyState ?? 'closed');
-  }
-
-  get remoteAddress(): string | undefined {
-    return this.#socket?.remoteAddress;
-  }
-
-  get remoteFamily(): string | undefined {
-    return this.#socket?.remoteFamily;
-  }
-
-  get remotePort(): number | undefined {
-    return this.#socket?.remotePort;
-  }
-
-  get localAddress(): string | undefined {
-    return this.#socket?.localAddress;
-  }
-
-  get localPort(): number | undefined {
-    return this.#socket?.localPort;
-  }
-
-  get bytesRead(): number {
-    return this.#socket?.bytesRead ?? 0;
-  }
-
-  get bytesWritten(): number {
-    return this.#socket?.bytesWritten ?? 0;
-  }
-
-  address(): ReturnType<Socket['address']> {
-    return this.#socket?.address() ?? {};
-  }
-
   /** Ignores the address. `pg` calls this with its own host and port. */
-  connect(...args: readonly unknown[]): this {
+  override connect(...args: readonly unknown[]): this {
     const listener = args.at(-1);
     if (typeof listener === 'function') this.once('connect', listener as () => void);
     this.#start();
     return this;
   }
 
-  setNoDelay(isOn?: boolean): this {
+  override setNoDelay(isOn?: boolean): this {
     return this.#set('noDelay', (socket) => socket.setNoDelay(isOn));
   }
 
-  setKeepAlive(...args: Parameters<Socket['setKeepAlive']>): this {
+  override setKeepAlive(...args: Parameters<Socket['setKeepAlive']>): this {
     return this.#set('keepAlive', (socket) => socket.setKeepAlive(...args));
   }
 
-  ref(): this {
+  override ref(): this {
     return this.#set('ref', (socket) => socket.ref());
   }
 
-  unref(): this {
+  override unref(): this {
     return this.#set('ref', (socket) => socket.unref());
   }
 
-  setTimeout(ms: number, listener?: () => void): this {
+  override setTimeout(ms: number, listener?: () => void): this {
     if (listener !== undefined) this[ms === 0 ? 'off' : 'once']('timeout', listener);
     this.#timer?.cancel();
     if (this.connecting && ms > 0) this.#timer = this.#runtime.setTimer(ms, () => this.emit('timeout'));
     return this.#set('timeout', (socket) => socket.setTimeout(ms));
   }
 
-  destroySoon(): void {
-    this.end(() => this.destroy());
-  }
-
-  resetAndDestroy(): this {
+  override resetAndDestroy(): this {
     this.#socket?.resetAndDestroy();
     return this.destroy();
   }
@@ -132,11 +91,15 @@ export class DeferredSocket extends Duplex {
     this.#socket?.resume();
   }
 
-  override _writev(chunks: readonly { chunk: Buffer }[], done: Done): void {
+  override _write(chunk: Write['chunk'], encoding: BufferEncoding, done: Done): void {
+    this.#whenConnected(done, (socket) => socket.write(chunk, encoding, done));
+  }
+
+  override _writev(chunks: readonly Write[], done: Done): void {
     this.#whenConnected(done, (socket) => {
       socket.cork();
-      for (const [i, { chunk }] of chunks.entries())
-        socket.write(chunk, i === chunks.length - 1 ? done : undefined);
+      for (const [i, { chunk, encoding }] of chunks.entries())
+        socket.write(chunk, encoding, i === chunks.length - 1 ? done : undefined);
       socket.uncork();
     });
   }
@@ -146,12 +109,16 @@ export class DeferredSocket extends Duplex {
   }
 
   override _destroy(error: Error | null, done: Done): void {
+    this.connecting = false;
     this.#timer?.cancel();
     this.#opening.abort();
     this.#waiting?.done(error ?? new DisgoverError('CLOSED', 'the socket was destroyed before it connected'));
-    // `close` must wait for the real one. Otherwise it overtakes the error of a TLS socket that wraps this stream.
-    if (this.#socket?.destroyed === false) this.#socket.destroy().once('close', () => done(error));
-    else done(error);
+    this.#socket?.destroy();
+    done(error);
+    // A `net.Socket` emits `close` itself, after any `error` and after its handle has closed.
+    void Promise.resolve(this.#socketClosed).then(() =>
+      process.nextTick(() => this.emit('close', Boolean(error))),
+    );
   }
 
   #set(name: string, apply: (socket: Socket) => void): this {
@@ -185,6 +152,12 @@ export class DeferredSocket extends Duplex {
       return;
     }
     this.#socket = socket;
+    this.#socketClosed = new Promise((resolve) => socket.once('close', resolve));
+    this.connecting = false;
+    for (const key of SHARED_PROPERTIES)
+      Object.defineProperty(this, key, { get: () => Reflect.get(socket, key) });
+    // Traffic of a TLS socket restarts the timers of `setTimeout` along this chain.
+    Reflect.set(this, '_parent', socket);
     this.#timer?.cancel();
     for (const apply of this.#settings.values()) apply(socket);
     // This stream ends the writing side, after its reader has had all data.

@@ -51,7 +51,7 @@ export interface Resolver {
   connect(name: string, options?: ConnectOptions): Promise<NodeSocket>;
   /**
    * Like `connect`, but returns at once, for the socket hooks of clients such as `pg`, `ioredis` and `mqtt`. The result is
-   * a stream with the methods of a `net.Socket`. It connects at its first use, and emits `connect`, or `error` and `close`.
+   * a `net.Socket`. It connects at its first use, and emits `connect`, or `error` and `close`.
    * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`.
    */
   socket(name: string, options?: ConnectOptions): NodeSocket;

@@ -111,6 +111,18 @@ describe('names.socket', () => {
     }
   });
 
+  it('gives its connection to tls.connect, whose traffic then restarts its idle timer', async () => {
+    const remotePort = await serve(createTlsServer(pair('server'), echo));
+    const socket = names.socket('db').setTimeout(1);
+    await once(socket, 'connect');
+    await once(socket, 'timeout');
+    const secure = connectTls({ ...tls, socket });
+    expect(secure).to.include({ remotePort });
+    secure.write('a');
+    await once(socket, 'timeout');
+    expect(await text(secure.end())).to.equal('a');
+  });
+
   it('prefers the option port to the usual port of a database', async () => {
     const port = await serve(createServer((socket) => socket.end('here')));
     await cluster.services.register('cache', { data: { url: 'redis://127.0.0.1' } });
