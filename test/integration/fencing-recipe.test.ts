@@ -124,6 +124,22 @@ describe("the manual's fenced cart", () => {
     expect(await stored()).to.deep.equal(['tea', 'jam']);
   });
 
+  it('reads every acknowledged change at both of two owners, as after a long partition', async () => {
+    const [first, second] = [await startHost(), await startHost()];
+    const [cart, other] = [await first.open(), await second.open()];
+    await other.add('tea');
+    expect(await cart.items()).to.deep.equal(['tea']);
+    await cart.add('jam');
+    expect(await other.items()).to.deep.equal(['tea', 'jam']);
+  });
+
+  it('refuses a read at a former owner', async () => {
+    const host = await startHost();
+    const cart = await host.open();
+    host.resumeFromPause();
+    expect(await outcomeOf(cart.items())).to.equal('cart has moved to another host');
+  });
+
   context('after a write has timed out', () => {
     let cart: Cart;
     let write: Delayed;
