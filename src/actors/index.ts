@@ -48,6 +48,7 @@ export function actors<Actor, Data extends object = object>(
   checkUrl(settings, node);
   const view = localViewOf(node);
   const reports = new Reports(view.reports, settings.prefix);
+  if (settings.tlsMistake) reports.onTlsMistake(settings.tlsMistake);
   const otherHosts = new OtherHosts(node, settings, reports);
   const deactivations = new Deactivations(node.runtime);
   const shared = { node, view, settings, reports, otherHosts, deactivations };

@@ -6,6 +6,7 @@ import { limits } from '../base/limits.js';
 import { HOST_KEY } from '../base/local-view.js';
 import { badValue, checkInteger } from '../base/option-checks.js';
 import { checkOptionNames } from '../base/option-names.js';
+import { mistakeInTls } from './http/tls-mistakes.js';
 import type { ActorsOptions } from './types.js';
 
 const NAMES = [
@@ -49,6 +50,7 @@ export function settingsOf<Actor>(options: ActorsOptions<Actor>, key: string) {
     /** What all contacts of this host have in common. */
     contactFields: { data: { ...data, url }, [HOST_KEY]: key },
     tls,
+    tlsMistake: options.tls && mistakeInTls(tls),
     trustProxy: typeof trustProxy === 'function' ? trustProxy : () => trustProxy,
     idleMs,
     leaseMs,

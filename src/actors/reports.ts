@@ -69,6 +69,11 @@ export class Reports {
     this.#raise({ name: 'deactivateHanging', warning, fields: this.#fieldsOf(name), lasts, isLoud: true });
   }
 
+  onTlsMistake(warning: DisgoverError): void {
+    const fields = { ...this.#fieldsOf(''), during: 'route' };
+    this.#raise({ name: 'actorFailing', warning, fields, isLoud: true });
+  }
+
   onFull(maxActors: number): void {
     const detail = `this host runs maxActors: ${maxActors} of ${quote(this.#prefix)}, and leaves new ones to other hosts: raise that limit, or add hosts`;
     this.#raise({

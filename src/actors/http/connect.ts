@@ -3,9 +3,10 @@
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { DialGuard } from '../../base/contracts/transport.js';
-import { DisgoverError, shown } from '../../base/errors.js';
+import { DisgoverError, detailOf, shown } from '../../base/errors.js';
 import { allowFirstRequest } from '../../io/sockets/first-request.js';
 import { guardedLookup } from '../../io/sockets/guarded-lookup.js';
+import { tlsMessageOf } from '../../io/sockets/tls-messages.js';
 
 export interface Origin {
   readonly url: string;
@@ -37,27 +38,36 @@ export interface ConnectOptions {
   /** Absent for this host's own URL, which the application has given. */
   readonly guard: DialGuard | undefined;
   readonly tls: object;
+  /** What is wrong with `tls`. It explains a failure better than the error of Node.js does. */
+  readonly tlsMistake?: DisgoverError | undefined;
   readonly timeoutMs: number;
 }
 
 /** @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`; the guard's error. */
-export function connect(origin: Origin, { guard, tls, timeoutMs }: ConnectOptions): Promise<Socket> {
+export function connect(
+  origin: Origin,
+  { guard, tls, tlsMistake, timeoutMs }: ConnectOptions,
+): Promise<Socket> {
   return new Promise((resolve, reject) => {
     if (guard !== undefined) checkOrigin(origin, guard);
     const { url, host, port, isSecure } = origin;
     const options = { host, port, timeout: timeoutMs, ...(guard && { lookup: guardedLookup(guard, port) }) };
-    const socket = isSecure
-      ? connectTls({ ...(isIP(host) === 0 && { servername: host }), ...tls, ...options })
-      : connectTcp(options);
+    const onError = (cause: NodeJS.ErrnoException) => {
+      if (cause instanceof DisgoverError) reject(cause);
+      // The codes of the system have the form ECONNRESET, and those of OpenSSL have underscores.
+      else if (isSecure && !/^E[A-Z]+$/.test(cause.code ?? '')) reject(tlsFailure(url, cause, tlsMistake));
+      else reject(new DisgoverError('DIAL_FAILED', `${url}: ${cause.code}`, { cause }));
+    };
+    let socket: Socket;
+    try {
+      socket = isSecure
+        ? connectTls({ ...(isIP(host) === 0 && { servername: host }), ...tls, ...options })
+        : connectTcp(options);
+    } catch (error) {
+      return onError(error as Error);
+    }
     const onTimeout = () =>
       socket.destroy(new DisgoverError('DIAL_FAILED', `${url}: no connection in ${timeoutMs} ms`));
-    const onError = (cause: NodeJS.ErrnoException) => {
-      // The codes of the system have the form ECONNRESET, and those of OpenSSL have underscores.
-      const code = isSecure && !/^E[A-Z]+$/.test(cause.code ?? '') ? 'TLS_FAILED' : 'DIAL_FAILED';
-      reject(
-        cause instanceof DisgoverError ? cause : new DisgoverError(code, `${url}: ${cause.code}`, { cause }),
-      );
-    };
     socket.on('timeout', onTimeout).on('error', onError);
     socket.once(isSecure ? 'secureConnect' : 'connect', () => {
       socket.off('timeout', onTimeout).setTimeout(0).setNoDelay(true).setKeepAlive(true, PROBE_MS);
@@ -65,6 +75,22 @@ export function connect(origin: Origin, { guard, tls, timeoutMs }: ConnectOption
       allowFirstRequest(socket);
       resolve(socket);
     });
+  });
+}
+
+/** The error for a connection that has failed before the response. */
+export function requestFailure(url: string, socket: Socket, cause: NodeJS.ErrnoException): DisgoverError {
+  const isNewTls = 'encrypted' in socket && socket.bytesRead === 0;
+  // With TLS 1.3, a client learns only now that the server has refused the handshake. No actor has seen the request.
+  if (isNewTls && /_ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(cause.code ?? '')) return tlsFailure(url, cause);
+  // A Node.js server sends no alert for a certificate that it does not trust, so that looks like a crash.
+  const hint = isNewTls ? '; if every request fails, check that this server accepts tls.cert' : '';
+  return new DisgoverError('LINK_LOST', `${url}: ${cause.message}${hint}`, { cause });
+}
+
+function tlsFailure(url: string, cause: Error, mistake?: DisgoverError): DisgoverError {
+  return new DisgoverError('TLS_FAILED', `${url}: ${mistake ? detailOf(mistake) : tlsMessageOf(cause)}`, {
+    cause,
   });
 }
 

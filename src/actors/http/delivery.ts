@@ -174,7 +174,7 @@ export class Delivery {
     const known = this.#hosts.get(url);
     if (known !== undefined) return known;
     const { node, settings, locator } = this.#deps;
-    const { tls, timeoutMs, leaseMs, overloadMs } = settings;
+    const { tls, tlsMistake, timeoutMs, leaseMs, overloadMs } = settings;
     const origin = originOf(url, `the url of the owner of ${quote(name)}`);
     const guard = url === settings.url ? undefined : node.dialGuard;
     const host = new RemoteHost({
@@ -183,7 +183,7 @@ export class Delivery {
       leaseMs,
       timeoutMs,
       overloadMs,
-      connect: () => connect(origin, { guard, tls, timeoutMs }),
+      connect: () => connect(origin, { guard, tls, tlsMistake, timeoutMs }),
       lateMs: () => locator.lateMs,
       hasName: (target) => this.#hasName(target),
       isStillAt: (target) => this.#isStillAt(target),

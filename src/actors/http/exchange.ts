@@ -5,6 +5,7 @@ import type { Socket } from 'node:net';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
 import { Body } from './body.js';
+import { requestFailure } from './connect.js';
 import { IDLE_MS } from './connections.js';
 import { isMisdirected } from './headers.js';
 import type { RemoteHost, Target, Watched } from './remote-host.js';
@@ -88,7 +89,7 @@ export class Exchange implements Watched {
     return body instanceof Body ? body : undefined;
   }
 
-  /** Resolves when the response has begun. @throws DisgoverError `ERR_LINK_LOST`; what the receiver throws. */
+  /** Resolves when the response has begun. @throws DisgoverError `ERR_LINK_LOST`, `ERR_TLS_FAILED`; what the receiver throws. */
   send<Result>(receiver: Receiver<Result>): Promise<Result | typeof REFUSED> {
     const { outgoing } = this;
     const body = this.#streamedBody;
@@ -107,8 +108,7 @@ export class Exchange implements Watched {
         }
       };
       outgoing.on('error', (cause) => {
-        if (outgoing.socket)
-          return reject(new DisgoverError('LINK_LOST', `${host.url}: ${cause.message}`, { cause }));
+        if (outgoing.socket) return reject(requestFailure(host.url, this.#socket, cause));
         // Node.js has not taken the socket, so nothing was sent. It rejects a used one that has unread bytes.
         body?.rewind();
         resolve(REFUSED);

@@ -1,0 +1,50 @@
+// Finds mistakes in the option `tls`. Node.js ignores some of them, and reports the others only when it connects.
+
+import { X509Certificate } from 'node:crypto';
+import { type ConnectionOptions, createSecureContext } from 'node:tls';
+import { DisgoverError } from '../../base/errors.js';
+
+/** The error is returned, not thrown, because a host works in spite of it until it has to reach an `https:` URL. */
+export function mistakeInTls(tls: object): DisgoverError | undefined {
+  const detail = describeMistake(tls);
+  return detail === undefined ? undefined : new DisgoverError('TLS_KEY_MISMATCH', `actors: ${detail}`);
+}
+
+function describeMistake(tls: ConnectionOptions): string | undefined {
+  // With it, Node.js reads none of the fields below.
+  if (tls.secureContext) return undefined;
+  for (const field of ['ca', 'cert', 'key'] as const)
+    if (textsOf(tls[field]).some((text) => !text.includes('-----BEGIN ')))
+      return `tls.${field} is not PEM: give the content of the file, not its path`;
+  for (const field of ['ca', 'cert'] as const)
+    if (!textsOf(tls[field]).every(hasCertificate)) return `tls.${field} has no readable certificate`;
+  if (tls.cert && !tls.key && !tls.privateKeyEngine) return 'tls.cert needs tls.key';
+  if (tls.key && !tls.cert) return 'tls.key needs tls.cert';
+  try {
+    createSecureContext(tls);
+    return undefined;
+  } catch (error) {
+    const { code = '', message } = error as NodeJS.ErrnoException;
+    if (code.endsWith('KEY_VALUES_MISMATCH')) return 'tls.key does not belong to tls.cert';
+    if (code.endsWith('BAD_DECRYPT')) return 'tls.passphrase is missing or wrong';
+    if (code === 'ERR_OSSL_UNSUPPORTED' && tls.key) return 'tls.key has no readable private key';
+    return `tls is unusable: ${message}`;
+  }
+}
+
+/** The strings and buffers of a field. Node.js checks any other type. */
+function textsOf(field: unknown): string[] {
+  return [field || []]
+    .flat()
+    .filter((one) => typeof one === 'string' || Buffer.isBuffer(one))
+    .map(String);
+}
+
+function hasCertificate(pem: string): boolean {
+  try {
+    new X509Certificate(pem);
+    return true;
+  } catch {
+    return false;
+  }
+}
