@@ -145,15 +145,24 @@ export class Registry implements RowListener {
     return this.#deps.rows.directory.find(id)?.contact;
   }
 
-  /** As `node.find`. Without other nodes, a lone node or a tombstone proves that the id is absent. */
+  /** As `node.find`. Without other nodes, a lone node's list is complete, and a tombstone proves an unlisted id absent. */
   find(id: ContactId, options: FindOptions): Promise<Contact | undefined> {
     const { node, rows } = this.#deps;
     // The id is passed as bytes. As text, a client's bare name would cause a warning in the agent's log.
     return node.find(bytesOfContactId(id), options).catch((error) => {
-      const isAbsent = node.state === 'alone' || rows.rules.tombstones.of(id).length > 0;
-      if (['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT'].includes(error?.code) && isAbsent) return undefined;
+      const listed = this.get(id);
+      const isDeleted = listed === undefined && rows.rules.tombstones.of(id).length > 0;
+      const isListEnough = node.state === 'alone' || isDeleted;
+      if (['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT'].includes(error?.code) && isListEnough) return listed;
       throw error;
     });
+  }
+
+  /** Whether a failing row of the id is a part of a set, to which hosts outside the cluster may add. */
+  hasFailingPart(id: ContactId): boolean {
+    return this.unlisted(id).some(
+      ({ status, contact }) => status === 'failing' && this.#rivals.isPart(contact),
+    );
   }
 
   /** The rows of an id that fail, or whose agent may return. */

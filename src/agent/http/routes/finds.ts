@@ -26,9 +26,13 @@ const answers = ok('The contact.', contact);
 
 function found(call: Call<Query>, deps: AgentDeps): Reply | Promise<Reply> {
   const known = call.query.fresh ? undefined : deps.cluster.get(bytesOfContactId(call.id));
-  const isUnlisted =
-    known === undefined && (call.query.fresh || deps.cluster.healthOf(call.id) === undefined);
+  const isUnlisted = known === undefined && (call.query.fresh || !isAnsweredByHealth(call, deps));
   return isUnlisted ? foundOutside(call, deps) : contactAnswer(call, deps.cluster, known, call.query.health);
+}
+
+/** A failing registration settles a find without a lookup. A failing part of a set says nothing about the other parts. */
+function isAnsweredByHealth({ id, query }: Call<Query>, { cluster, registry }: AgentDeps): boolean {
+  return cluster.healthOf(id) !== undefined && (query.health === 'failing' || !registry.hasFailingPart(id));
 }
 
 async function foundOutside(call: Call<Query>, { registry, cluster }: AgentDeps): Promise<Reply> {
