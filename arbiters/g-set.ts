@@ -11,6 +11,7 @@ import {
   quote,
   type SharedArbiter,
   typeName,
+  utf8,
   vectorClock,
 } from '../src/plugin.js';
 import { boundedUnion, difference, sizeOf } from './lib/bounded-union.js';
@@ -93,7 +94,34 @@ function asLargeSet(large: Arbiter, abridged: Arbiter, place: Path): Arbiter {
       return put(contact, place, difference(read(contact, place), foreign)) as Contact;
     },
   };
-  return large;
+  return {
+    arbiter: large.arbiter,
+    arbiterDefaults: (contact, context) => checkPart(large.arbiterDefaults(contact, context), place),
+  };
+}
+
+/** Only the merge may be large. The usual cause of a large part is an application that writes back what it has found. */
+function checkPart(contact: Contact, place: Path): Contact {
+  const { entries } = sizeOf(read(contact, place));
+  const advice = "register only this host's own elements, which are merged with those of other hosts";
+  if (entries > limits.jsonKeys)
+    throw new DisgoverError(
+      'TOO_MANY_KEYS',
+      `${entries} > ${limits.jsonKeys} elements from one host: ${advice}`,
+    );
+  const bytes = entries > 0 ? encodedBytesOf(contact) : 0;
+  if (bytes > limits.contactBytes)
+    throw new DisgoverError(
+      'CONTACT_TOO_LARGE',
+      `${bytes} B > ${limits.contactBytes} B from one host: ${advice}`,
+    );
+  return contact;
+}
+
+/** On the wire, a contact is the length of its id, the id's bytes, and the other fields as JSON. */
+function encodedBytesOf({ id, ...fields }: Contact): number {
+  const idBytes = Math.floor((id.replaceAll('=', '').length * 3) / 4);
+  return 1 + idBytes + utf8(canonicalText(fields)).length;
 }
 
 /** Catches a path that starts with `data.`, as paths of `compose` do. Such a set would never be merged. */

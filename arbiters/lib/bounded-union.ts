@@ -4,6 +4,7 @@ import {
   canonicalText,
   compareText,
   described,
+  quote,
   Refusal,
   typeName,
   utf8,
@@ -87,11 +88,17 @@ export function boundedUnion({ maxEntries, maxBytes, entryBytes }: Bounds): Fiel
       const entries = entriesOf(value);
       if (entries === undefined)
         return new Refusal('BAD_CONTACT', `expected object or array, got ${typeName(value)}`);
+      const oversized = [...entries.byKey.values()].find(({ bytes }) => bytes > entryBytes);
+      if (oversized !== undefined)
+        return new Refusal(
+          'CONTACT_TOO_LARGE',
+          `the element ${quote(nameOf(oversized))} takes ${oversized.bytes} B, and one element may take ${entryBytes} B`,
+        );
       const [given, fitting] = [entries.byKey.size, bounded(entries).byKey.size];
       if (fitting === given) return undefined;
       return new Refusal(
         'CONTACT_TOO_LARGE',
-        `${fitting} of ${given} entries fit in ${maxEntries} and ${maxBytes} B`,
+        `${fitting} of ${given} elements fit: the set is full at ${maxEntries} elements or ${maxBytes - entryBytes} B`,
       );
     },
   };
@@ -109,6 +116,11 @@ export function difference(set: unknown, other: unknown): unknown {
   if (entries === undefined || entries.isMap !== others?.isMap) return set;
   const left = [...entries.byKey].filter(([key, { value }]) => others.byKey.get(key)?.value !== value);
   return written({ isMap: entries.isMap, byKey: new Map(left) });
+}
+
+/** The key or item as the application wrote it, or its JSON if it is not a string. */
+function nameOf({ key }: Entry): string {
+  return key.startsWith('"') ? JSON.parse(key) : key;
 }
 
 function bytesOf(entries: readonly Entry[]): number {
@@ -142,6 +154,7 @@ function isSet(value: unknown): value is object {
 /** A node merges many parts into the same few large sets, which it passes as frozen objects. */
 const recentSets: { readonly value: object; readonly entries: Entries }[] = [];
 const RECENT_SETS = 4;
+/** A set with fewer entries is quick to read again. */
 const WORTH_KEEPING = 64;
 
 function entriesOf(value: unknown): Entries | undefined {

@@ -106,7 +106,7 @@ describe('union', () => {
     it('refuses a set with too many entries, or one that is too long', () => {
       expect(check?.(['a', 'b', 'c'])).to.include({
         code: 'CONTACT_TOO_LARGE',
-        detail: '2 of 3 entries fit in 2 and 100 B',
+        detail: '2 of 3 elements fit: the set is full at 2 elements or 75 B',
       });
       expect(check?.(['x'.repeat(30)])).to.include({ code: 'CONTACT_TOO_LARGE' });
     });

@@ -3,7 +3,7 @@
 
 import { DisgoverError, Refusal, typeName } from '../../base/errors.js';
 import { textOf, utf8 } from '../../base/id/bytes.js';
-import { parseJson } from '../../base/wire/json.js';
+import { hasTooManyEntries, parseJson, parseLargeJson } from '../../base/wire/json.js';
 import { explainJsonError } from '../../base/wire/syntax-errors.js';
 import { decodeText } from '../../io/files/decode-text.js';
 
@@ -13,14 +13,25 @@ export function bytesOf(incoming: object): Uint8Array {
 }
 
 /** @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_ENCODING`, `ERR_DUPLICATE_KEY`, or as a bad contact. */
-export function readObject(body: Uint8Array): Readonly<Record<string, unknown>> {
+export function readObject(
+  body: Uint8Array,
+  parse: typeof parseJson = parseJson,
+): Readonly<Record<string, unknown>> {
   if (body.length === 0) throw new DisgoverError('BAD_JSON', 'position 0: the body is empty');
   const bytes = isUtf8(body) ? body : asUtf8(body);
-  const value = parseJson(bytes);
+  const value = parse(bytes);
   if (value instanceof Refusal)
     throw new DisgoverError(value.code, value.code === 'BAD_JSON' ? explain(textOf(bytes)) : value.detail);
   if (typeName(value) === 'object') return value as Readonly<Record<string, unknown>>;
   throw new DisgoverError('BAD_JSON', `expected an object, got ${typeName(value)}`);
+}
+
+/** Like `parseJson`, but `data` may be a large set. The registry refuses that, and can tell the client what to send instead. */
+export function parseEntity(bytes: Uint8Array): unknown {
+  const value = parseJson(bytes);
+  if (!(value instanceof Refusal) || value.code !== 'TOO_MANY_KEYS') return value;
+  const large = parseLargeJson(bytes);
+  return large instanceof Refusal || hasTooManyEntries({ ...Object(large), data: null }) ? value : large;
 }
 
 function explain(text: string): string {

@@ -73,8 +73,8 @@ export class Call<Query extends Parameters = Parameters> {
   }
 
   /** The JSON object of the body. @throws as `readObject`. */
-  body(): Readonly<Record<string, unknown>> {
-    return readObject(bytesOf(this.incoming));
+  body(parse?: (bytes: Uint8Array) => unknown): Readonly<Record<string, unknown>> {
+    return readObject(bytesOf(this.incoming), parse);
   }
 
   /** Aborts when the client disconnects. */

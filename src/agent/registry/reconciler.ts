@@ -71,6 +71,7 @@ export class Reconciler {
     contact.forgetParsed();
   }
 
+  /** Whether the holders have yet to respond to the last put of the id. */
   isAnnouncing(id: ContactId): boolean {
     const record = this.#deps.records.get(id);
     return record !== undefined && this.#announcing.has(record.contact);

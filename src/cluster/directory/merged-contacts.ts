@@ -128,8 +128,9 @@ export class MergedContacts {
   }
 
   /**
-   * Merges the rows one by one, since the result of a custom arbiter may depend on the order. That of a large set does
-   * not, and each of its merges takes a millisecond. So it is extended if it has lost no row, and else merged in halves.
+   * Merges the rows one by one, because a custom arbiter's result may depend on their order. For a large set the order
+   * does not matter, but each merge takes a millisecond. So new rows are added to the previous result. If a row has
+   * changed or gone, the rows are merged in halves, which keeps most merges small.
    */
   #merge(id: ContactId, before: EncodedContact | undefined): EncodedContact | undefined {
     const parts: EncodedContact[] = [];

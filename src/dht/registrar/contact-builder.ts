@@ -287,9 +287,9 @@ export class ContactBuilder {
     const { runtime, arbiterDefaults, identity } = this.#deps.options;
     const encoded = EncodedContact.encode(Object.create(Object.prototype, properties));
     if (!(encoded instanceof Refusal)) return encoded;
-    // The invalid number may be the contact's version, for which `arbiterDefaults` throws a more helpful error
-    // than ours. So we call it first, only to let it throw.
-    if (encoded.code === 'BAD_NUMBER')
+    // `arbiterDefaults` throws a more helpful error than ours if the invalid number is the contact's version, or if
+    // the contact is a whole set. So we call it first, only to let it throw.
+    if (encoded.code === 'BAD_NUMBER' || this.#largeSetIn(properties) !== undefined)
       arbiterDefaults(Object.create(Object.prototype, properties), {
         now: wallClock(runtime),
         known: undefined,

@@ -52,7 +52,7 @@ export class Preflight {
     if (version.isLarge || (previous !== undefined && arbitration.decide(previous, version).isLarge))
       return new Refusal(
         'SET_FULL',
-        `the elements that one host adds must fit into ${limits.contactBytes} B`,
+        `this host's elements, with its earlier ones, exceed ${limits.contactBytes} B or ${limits.jsonKeys} elements: add the new ones at another host`,
       );
     return undefined;
   }

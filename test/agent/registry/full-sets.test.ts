@@ -41,6 +41,27 @@ describe('agents with a set without leases', () => {
   );
 
   it(
+    'tell a client that sends a whole set to send only its own elements',
+    story(
+      async ({ a }) => {
+        for (const [count, expected] of [
+          [100, '413 ERR_CONTACT_TOO_LARGE'],
+          [350, '400 ERR_TOO_MANY_KEYS'],
+        ] as const) {
+          const answer = await add(a, 0, count);
+          expect(outcome(answer)).to.equal(expected);
+          expect(answer.json.message).to.include("register only this host's own elements");
+        }
+        for (const field of ['data', 'check'])
+          expect(outcome(await put(a, 'db', { [field]: workersOf(0, 257) }))).to.equal(
+            '400 ERR_TOO_MANY_KEYS',
+          );
+      },
+      { node: () => gSet({ path: 'workers' }) },
+    ),
+  );
+
+  it(
     'serve a large set, also after a restart, and keep the part of each within 3 KiB',
     story(
       async ({ a, b, c, sleep, agreed }) => {

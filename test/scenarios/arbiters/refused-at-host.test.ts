@@ -36,6 +36,12 @@ describe('a contact that arbiterAdmission refuses', () => {
       for (const node of group.all) expect(await node.find({ name: 'db' })).to.equal(undefined);
     }));
 
+  it('is the result of a first register, which has emitted the reason by then', () =>
+    run(async (group, reasons) => {
+      expect(await group.get('node-0').register({ name: 'db', data: '5432' })).to.include({ data: '5432' });
+      expect(reasons).to.deep.equal([['NOT_ADMITTED', WHY]]);
+    }));
+
   it("because of another host's contact also has a reason", () =>
     run(async (group, reasons) => {
       await group.get('node-1').register({ name: 'db', team: 'a' });

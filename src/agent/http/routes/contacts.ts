@@ -10,6 +10,7 @@ import { etagOf } from '../../registry/contact-versions.js';
 import { instanceOf } from '../../registry/instances.js';
 import type { WriteOptions } from '../../registry/preconditions.js';
 import { json, type Reply, reply } from '../answer.js';
+import { parseEntity } from '../body.js';
 import type { Call } from '../call.js';
 import { conditionOf, contactAnswer, notFound } from '../contact-answer.js';
 import type { HttpDeps } from '../deps.js';
@@ -128,7 +129,7 @@ const changes: readonly Route[] = [
       'Registers or changes an entity. `If-Match`: only if this is the current version; `If-None-Match: *`: only if the entity is new.',
     body,
     answers: { 200: registered, 201: isNew },
-    run: (call, deps) => put(call, deps, readEntity(call.body(), call.id)),
+    run: (call, deps) => put(call, deps, readEntity(call.body(parseEntity), call.id)),
   }),
   route('DELETE', '/v1/contacts/:id', {
     summary:
@@ -173,7 +174,7 @@ export const contactRoutes: readonly Route[] = [
     summary: 'Registers an entity, under a random id if the body has neither `id` nor `name`.',
     body,
     answers: { 200: registered, 201: isNew },
-    run: (call, deps) => put(call, deps, readEntity(call.body())),
+    run: (call, deps) => put(call, deps, readEntity(call.body(parseEntity))),
   }),
   route('GET', '/v1/contacts/:id', {
     summary: 'A contact from the list of the cluster.',

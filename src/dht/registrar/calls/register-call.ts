@@ -270,7 +270,10 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     return undefined;
   }
 
-  /** A claim rejects. `register` emits an event, as it does when holders refuse, and resolves to what others find. */
+  /**
+   * A claim rejects. `register` emits an event, as it does when holders refuse, and resolves to what others find. If no
+   * contact is known, it resolves to the refused one, because its type promises a contact with `data`.
+   */
   #refuse(version: EncodedContact, refusal: Refusal): Contact {
     if (this.claimSettings !== undefined) throw DisgoverError.from(refusal);
     const { contacts, reports, self } = this.deps;
