@@ -102,7 +102,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     peers.onRemoved(node);
     contacts.onHostLeft(node);
     registrar.triggers.onTableChanged('removed');
-    handoff?.reconciler.onNodeLeft(node);
+    handoff?.onNodeLeft(node);
     bootstrap.onNodeGone(node.id);
   }
 
@@ -120,6 +120,10 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
 
   onSetFull(id: ContactId): void {
     this.#deps.reports.registrationRefused({ id, holder: this.#deps.self.contact.id, code: 'SET_FULL' });
+  }
+
+  onSetStored(id: ContactId): void {
+    this.#deps.handoff?.setRepair.onSetStored(id);
   }
 
   onStoreFull(): void {

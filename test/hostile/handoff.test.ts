@@ -3,9 +3,13 @@
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import type { Contact } from '../../src/index.js';
+import { type ArbiterAdmission, Refusal } from '../../src/plugin.js';
 import { idOf } from '../support/ids.js';
 import { frames, RawPeer } from '../support/raw-peer.js';
 import { Victim } from '../support/victim.js';
+
+const onlyFromHosts: ArbiterAdmission = (_contact, { isAnnounced, isFromHost }) =>
+  isAnnounced && !isFromHost ? new Refusal('BAD_CONTACT', 'only hosts may write') : { isVouched: false };
 
 describe('a neighbour that hands over contacts', () => {
   let victim: Victim;
@@ -85,6 +89,36 @@ describe('a neighbour that hands over contacts', () => {
     expect((await heldOf(real.id))?.contact).to.deep.equal(real);
     expect(victim.sizes.held).to.equal(0);
   });
+
+  const set = gSet({ path: 'workers' });
+  for (const [what, options, data] of [
+    [
+      'replace a contact whose arbiter only picks',
+      { arbiter: (_: unknown, candidate: Contact) => candidate },
+      {},
+    ],
+    ['turn a single contact into a set', set, {}],
+    ['add to a set with leases', gSet({ path: 'workers', leases: true }), { workers: { ada: 1 } }],
+    [
+      'add to a set without the right to announce',
+      { ...set, arbiterAdmission: onlyFromHosts },
+      { workers: { ada: 1 } },
+    ],
+  ] as const)
+    it(`cannot ${what} with a merge, or plant a set with one`, async () => {
+      neighbour.close();
+      await victim.close();
+      victim = await Victim.start({ ...options, expect: 1 });
+      neighbour = await RawPeer.greeted(victim.address);
+      const real = await victim.node.register({ id: idOf('real'), data });
+      for (const id of [real.id, idOf('made up')]) {
+        const forged = { id, vectorClock: 9, data: { workers: { eve: 1 } } };
+        // Without origins, a contact is a merge if the next one has the same id.
+        await handOff(forged, forged);
+      }
+      expect((await heldOf(real.id))?.contact).to.deep.equal(real);
+      expect(await heldOf(idOf('made up'))).to.equal(undefined);
+    });
 
   it('cannot plant a contact whose host does not answer', async () => {
     const real = await host.node.register({ id: idOf('real') });

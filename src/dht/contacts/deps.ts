@@ -28,6 +28,8 @@ export interface ContactEvents {
   onKeyReused(earlier: HostCopy): void;
   /** This node's own part of a set has no room for what the application has added. */
   onSetFull(id: ContactId): void;
+  /** This node has stored a set without leases, which may have grown. */
+  onSetStored?(id: ContactId): void;
   /** This node has dropped other hosts' contacts for lack of room. */
   onStoreFull?(): void;
 }

@@ -45,6 +45,8 @@ export class HeldContacts {
   /** Called after the copies of an id were replaced or removed. */
   onChange: (id: ContactId) => void = ignore;
   onEvicted: () => void = ignore;
+  /** Whether this node has registered the id. That keeps a merge, as another host's copy does. */
+  isHosted: (id: ContactId) => boolean = () => false;
   readonly #maxBytes: number;
   /** The first bits of our own key. */
   readonly #ownPrefix: number;
@@ -89,7 +91,7 @@ export class HeldContacts {
     return entry && entry.distance ^ (this.#ownPrefix >>> 1);
   }
 
-  /** The id's unexpired copies. A merge is returned only while some host's copy remains. */
+  /** The id's unexpired copies. A merge is returned only while the set has a host. */
   copiesOf(id: ContactId): readonly Copy[] {
     const now = this.#now();
     const copies: Copy[] = [];
@@ -101,7 +103,11 @@ export class HeldContacts {
       parseCache?.set(entry.bytes, contact);
       copies.push(unpackCopy(entry, contact, now));
     }
-    return copies.some(isHostCopy) ? copies : [];
+    return this.#hasHost(id, copies) ? copies : [];
+  }
+
+  #hasHost(id: ContactId, copies: readonly Copy[]): boolean {
+    return copies.some(isHostCopy) || (copies.length > 0 && this.isHosted(id));
   }
 
   /** How many hosts have a copy of the id here, expired ones included. */
@@ -136,18 +142,18 @@ export class HeldContacts {
   }
 
   /**
-   * Replaces the id's copies, and evicts ids if the store overflows. Deletes the id if no copy comes from a host.
+   * Replaces the id's copies, and evicts ids if the store overflows. Deletes the id if it has no host.
    * Ignores a new id that would soon be evicted.
    */
   set(id: ContactId, copies: readonly Copy[]): void {
-    const hostCopy = copies.find(isHostCopy);
-    if (hostCopy === undefined) {
+    if (!this.#hasHost(id, copies)) {
       this.delete(id);
       return;
     }
-    if (this.#wouldBeEvicted(hostCopy.contact)) return;
+    const { contact } = copies[0] as Copy;
+    if (this.#wouldBeEvicted(contact)) return;
     const oldList = this.#listsById.get(id);
-    const distance = oldList?.distance ?? this.#distanceOf(hostCopy.contact);
+    const distance = oldList?.distance ?? this.#distanceOf(contact);
     const newList = toLinkedList(copies, distance, oldList);
     this.#updateTotals(oldList, 'subtract');
     this.#listsById.set(id, newList);

@@ -4,8 +4,8 @@
 // refuse a frame with a larger one. But a pool of workers needs more room.
 //
 // So only the merge grows, and each host's own part stays an ordinary contact. A find asks for the whole set with
-// `readsLargeSet`. All other messages carry it *abridged*: with just the elements that the bounds of 0.7 would keep.
-// That is enough for a host, which needs the set's version, and for a new holder, which then fetches the set by a find.
+// `readsLargeSet`. A handoff carries it in slices. All other messages carry it *abridged*: with just the elements that the
+// bounds of 0.7 would keep. That is enough for a host, which needs the set's version.
 //
 // Invariant: a large set is never a registration, and it travels only as the `exact` of a response that was asked for
 // it. An abridged set is a subset of the whole, so merging the two loses nothing.

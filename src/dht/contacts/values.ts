@@ -70,12 +70,13 @@ export class Values {
     if (bestOfAll === undefined || silentCopies.length === 0) return bestOfAll;
     if (this.#winsDespiteSilentHost(bestOfAll, responsiveCopies, silentCopies))
       return { ...bestOfAll, silent: 'host' };
-    // In a set with leases, the members that an unresponsive host added stay until its registration expires.
-    const keepsSilentMembers = !aliveOnly && this.#deps.arbitration.isLeasedSet(bestOfAll.contact);
-    if (!keepsSilentMembers) return this.arbitrate(responsiveCopies);
+    // The members that an unresponsive host has added stay in a set: with leases, until its registration expires.
+    const isLeased = this.#deps.arbitration.isLeasedSet(bestOfAll.contact);
+    if (isLeased ? aliveOnly : !bestOfAll.isMerge) return this.arbitrate(responsiveCopies);
     // The unresponsive hosts' old confirmations would make the whole set look stale. So the set takes its status
     // and confirmation time from the responsive hosts alone.
-    return { ...bestOfAll, ...weakestStatusOf(responsiveCopies), silent: 'parts' };
+    const isIncomplete = isLeased || responsiveCopies.some(({ silent }) => silent !== undefined);
+    return { ...bestOfAll, ...weakestStatusOf(responsiveCopies), silent: isIncomplete ? 'parts' : undefined };
   }
 
   /** Keeps only each host's latest version. */

@@ -24,6 +24,7 @@ import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 import { addForReceiver, sendCopies } from './handoff-frames.js';
 import { type Holdings, holdersAmong } from './holdings.js';
+import type { SetRepair } from './set-repair.js';
 
 export type DepartureDeps = Pick<
   NodeDeps,
@@ -70,6 +71,7 @@ const SLOW_AFTER_MS = times.closeSilenceMs / 3;
 export class Departure {
   readonly #deps: DepartureDeps;
   readonly #holdings: Holdings;
+  readonly #setRepair: Pick<SetRepair, 'isUnsettled'>;
   readonly #newcomers: () => readonly EncodedContact[];
   readonly #patience: Patience;
   // The possible receivers: up to MAX_CANDIDATES nodes from the routing table, plus joining nodes and the nodes
@@ -83,11 +85,13 @@ export class Departure {
   constructor(
     deps: DepartureDeps,
     holdings: Holdings,
+    setRepair: Pick<SetRepair, 'isUnsettled'>,
     newcomers: () => readonly EncodedContact[],
     patience: Patience,
   ) {
     this.#deps = deps;
     this.#holdings = holdings;
+    this.#setRepair = setRepair;
     this.#newcomers = newcomers;
     this.#patience = patience;
     const closestNodes = deps.routing.closest(deps.self.contact.key, MAX_CANDIDATES);
@@ -193,8 +197,10 @@ export class Departure {
     // A slow neighbour gets the copy if it would be a holder, but does not take another node's place.
     const isHolder = ({ node, state }: Neighbour) =>
       (state === 'slow' ? holdersOf([...futureHolders, node]) : futureHolders).includes(node);
+    // If the other holders may lack elements of a set, one of them gets it, and passes it on.
+    const heir = this.#setRepair.isUnsettled(id) ? futureHolders[0] : undefined;
     const hasCopy = ({ node, wasFullyJoined, sentIds }: Neighbour) =>
-      sentIds.has(id) || (wasFullyJoined && formerHolders.includes(node));
+      sentIds.has(id) || (wasFullyJoined && formerHolders.includes(node) && node !== heir);
     return candidates.filter((neighbour) => isHolder(neighbour) && !hasCopy(neighbour));
   }
 

@@ -27,9 +27,12 @@ export interface HandoffReceiverDeps {
   /** Whether this node should hold the contact but does not yet. */
   readonly isWanted: (contact: EncodedContact, isFromClosingNode: boolean) => boolean;
   readonly isJoining?: () => boolean;
-  /** Called for each wanted contact that the arbiter may have merged from several hosts' contacts. */
-  readonly onPossibleMerge?: (contact: EncodedContact) => void;
-  /** Called for each copy that is queued for confirmation. */
+  /**
+   * Called for each wanted contact that the arbiter may have merged from several hosts' contacts. Returns whether our
+   * arbiter is known to merge such contacts.
+   */
+  readonly onPossibleMerge?: (contact: EncodedContact, from: EncodedContact | undefined) => boolean;
+  /** Called for each wanted merge, and for each copy that is queued for confirmation. */
   readonly onQueued?: (id: ContactId, isFromClosingNode: boolean) => void;
   readonly askHost: (copy: HostCopy) => Promise<Confirmation>;
   /** Asks the host to confirm the copy, but stops waiting after `waitMs`. */
@@ -175,11 +178,11 @@ export class HandoffReceiver {
    * Queues the copies that this node wants, and has their hosts confirm them. Skips copies without an address.
    * Returns false, and queues nothing, if the whole batch does not fit.
    */
-  enqueue(handedOver: readonly HandedOver[], isFromClosingNode = false): boolean {
+  enqueue(handedOver: readonly HandedOver[], isFromClosingNode = false, from?: EncodedContact): boolean {
     const bytes = handedOver.reduce((sum, { contact }) => sum + memoryBytesOf(contact), 0);
     if (!this.#makeRoom(bytes)) return false;
     for (const [i, copy] of handedOver.entries()) {
-      this.#enqueueIfWanted(copy, handedOver[i + 1], isFromClosingNode);
+      this.#enqueueIfWanted(copy, mayBeMerge(copy, handedOver[i + 1]), isFromClosingNode, from);
       copy.contact.forgetParsed();
     }
     // A set without running hosts can be fetched only while half of its holders have it, and the next may restart soon.
@@ -190,16 +193,21 @@ export class HandoffReceiver {
     return true;
   }
 
-  #enqueueIfWanted(copy: HandedOver, nextCopy: HandedOver | undefined, isFromClosingNode: boolean): void {
+  #enqueueIfWanted(
+    copy: HandedOver,
+    isPossibleMerge: boolean,
+    isFromClosingNode: boolean,
+    from: EncodedContact | undefined,
+  ): void {
     const { contact, ttlSeconds, origin } = copy;
     const expiresAt = this.#deps.now() + Math.min(1_000 * ttlSeconds, limits.registrationMs);
     const isAlreadyQueued = this.unconfirmedCopiesOf(contact.id).some((queued) =>
       queued.contact.equals(contact),
     );
     if (isAlreadyQueued || !this.#deps.isWanted(contact, isFromClosingNode)) return;
-    if (mayBeMerge(copy, nextCopy)) this.#deps.onPossibleMerge?.(contact);
-    if (contact.addresses.length === 0) return;
-    this.#addCopy(unconfirmedCopy(contact, expiresAt, origin));
+    const isMerge = isPossibleMerge && this.#deps.onPossibleMerge?.(contact, from) && origin && !origin.host;
+    if (!isMerge && contact.addresses.length === 0) return;
+    if (!isMerge) this.#addCopy(unconfirmedCopy(contact, expiresAt, origin));
     this.#deps.onQueued?.(contact.id, isFromClosingNode);
   }
 

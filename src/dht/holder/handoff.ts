@@ -10,7 +10,9 @@
 // - After a crash, the surviving holders send their copies to the next closest node (`fellow-holders.ts`,
 //   `reconciler.ts`).
 // - The receiver has each copy confirmed by its host, because any peer can hand off any contact
-//   (`handoff-receiver.ts`). What exited hosts have added to a set comes from a find (`set-completion.ts`).
+//   (`handoff-receiver.ts`).
+// - A grow-only set also has elements whose hosts have left. Its merge travels with the copies (`handed-merges.ts`), and
+//   its holders compare their merges (`set-repair.ts`).
 //
 // Invariant: a node says "not found" or grants a claim only if it would have the id's copy. Otherwise it
 // marks its response as `unsure`, and finds and claims retry while most responses carry that mark.
@@ -39,16 +41,23 @@ import type { HostCopy } from '../contacts/copy.js';
 import { times } from '../times.js';
 import { Departure, type DepartureDeps, NEIGHBOURS_TO_NOTIFY } from './departure.js';
 import { FellowHolders } from './fellow-holders.js';
+import { HandedMerges } from './handed-merges.js';
 import { HandoffReceiver } from './handoff-receiver.js';
 import { HOLDER_MARGIN, type Holder } from './holder.js';
 import { Holdings } from './holdings.js';
 import { Reconciler, type ReconcilerDeps } from './reconciler.js';
 import { SetCompletion, type SetCompletionDeps } from './set-completion.js';
+import { SetRepair, type SetRepairDeps } from './set-repair.js';
 import { Share, type ShareDeps } from './share.js';
 import { ShareSender } from './share-sender.js';
 
 /** Some of these are still undefined while `Handoff` is constructed, because `Engine` creates them later. */
-export interface HandoffDeps extends ReconcilerDeps, SetCompletionDeps, ShareDeps, DepartureDeps {
+export interface HandoffDeps
+  extends ReconcilerDeps,
+    SetCompletionDeps,
+    SetRepairDeps,
+    ShareDeps,
+    DepartureDeps {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
   readonly pool: Pick<SessionPool, 'getActive' | 'active' | 'msSinceFrameOf'>;
   readonly holder: Pick<Holder, 'hasQueuedAnnounce'>;
@@ -66,6 +75,8 @@ export class Handoff {
   readonly receiver: HandoffReceiver;
   readonly share: Share;
   readonly shareSender: ShareSender;
+  readonly setRepair: SetRepair;
+  readonly #merges: HandedMerges;
   readonly #holdings: Holdings;
   readonly #setCompletion: SetCompletion;
   readonly #fellowHolders: FellowHolders;
@@ -80,7 +91,9 @@ export class Handoff {
     this.#setCompletion = new SetCompletion(deps);
     this.#fellowHolders = new FellowHolders(deps);
     this.receiver = this.#createReceiver();
-    this.#holdings = new Holdings(deps, this.receiver);
+    this.#merges = new HandedMerges(deps, this.receiver);
+    this.#holdings = new Holdings(deps, this.receiver, this.#merges);
+    this.setRepair = new SetRepair(deps, this.#holdings);
     this.share = new Share(deps);
     this.shareSender = new ShareSender(deps, this.#holdings);
     this.reconciler = new Reconciler(deps, this.#holdings, this.shareSender);
@@ -97,7 +110,7 @@ export class Handoff {
       isJoining: () => this.share.isFetching,
       isWanted: (contact, isFromClosingNode) => this.#isWanted(contact, isFromClosingNode),
       onQueued: (id, isFromClosingNode) => this.#forwardUnconfirmed(id, isFromClosingNode),
-      onPossibleMerge: (contact) => this.#setCompletion.onPossibleMerge(contact),
+      onPossibleMerge: (contact, from) => this.#takeMerge(contact, from),
       askHost: (copy) => this.#deps.hostChecks.ask(copy),
       askHostWithin: (copy, waitMs) => this.#deps.hostChecks.askWithin(copy, waitMs, maxFailureAgeMs),
       onHostExited: (copy) => this.#setCompletion.onHostExited(copy),
@@ -181,6 +194,12 @@ export class Handoff {
     if (isFirstPeer) this.#isNewcomer = contacts.held.size === 0;
     else if (this.share.isSettled) this.#isNewcomer = false;
     if (!this.#isNewcomer) this.reconciler.onNodeJoined(node);
+    this.setRepair.onTableChanged();
+  }
+
+  onNodeLeft(node: EncodedContact): void {
+    this.reconciler.onNodeLeft(node);
+    this.setRepair.onTableChanged();
   }
 
   /** Starts monitoring the other holders, and forwards the new copy if the id's holders are changing. */
@@ -201,8 +220,18 @@ export class Handoff {
     this.#departure?.onCopyArrived(id);
   }
 
+  /** Returns whether our arbiter is known to merge the contact. */
+  #takeMerge(contact: EncodedContact, from: EncodedContact | undefined): boolean {
+    this.#merges.add(contact, from);
+    this.#merges.storeIfSetExists(contact.id);
+    this.#setCompletion.onPossibleMerge(contact);
+    const { arbitration } = this.#deps;
+    return arbitration.isKnownToMerge(contact) && !arbitration.isLeasedSet(contact);
+  }
+
   #storeConfirmed(copy: HostCopy): void {
     this.#deps.contacts.replicas.storeFromHost(copy);
+    this.#merges.storeIfSetExists(copy.contact.id);
     this.#setCompletion.onConfirmed(copy.contact.id);
     this.#fellowHolders.schedulePings();
   }
@@ -219,7 +248,7 @@ export class Handoff {
     // A client-only node is not a holder, and a node without neighbours has nobody to hand off to.
     if (self.isClientOnly || !hasNeighbours) return restOfClose;
     if (this.#holdings.size === 0 && restOfClose === undefined) return undefined;
-    this.#departure = new Departure(this.#deps, this.#holdings, newcomers, patience);
+    this.#departure = new Departure(this.#deps, this.#holdings, this.setRepair, newcomers, patience);
     return this.#departure.run(restOfClose ?? Promise.resolve());
   }
 
@@ -285,6 +314,8 @@ export class Handoff {
   /** Whether the contact is valid, this node lacks it, and this node may be one of its holders. */
   #isWanted(contact: EncodedContact, isFromClosingNode: boolean): boolean {
     const { routing, contacts } = this.#deps;
+    // The host may have sent this copy itself since the merge arrived.
+    this.#merges.storeIfSetExists(contact.id);
     if (contacts.held.has(contact) || contacts.registrations.get(contact.id)?.equals(contact)) return false;
     // Trust a closing sender's choice, because the closer nodes in our routing table may be closing too.
     if (!isFromClosingNode && routing.isTooFarToHold(contact.key, undefined, HOLDER_MARGIN)) return false;

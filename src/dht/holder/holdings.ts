@@ -1,17 +1,21 @@
 // Everything that a node can hand off: its held copies, its unconfirmed copies, and its own registrations. And which
 // nodes should hold them.
 
+import type { LargeSetRules } from '../../base/contracts/arbiter.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
+import { Refusal } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Key } from '../../base/id/key.js';
 import { sleep } from '../../base/runtime/sleep.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { isSameJson } from '../../base/wire/json.js';
 import type { HandedOver } from '../../base/wire/messages.js';
 import { isDialableWith, type Reach } from '../../base/wire/reach.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Copy } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
+import type { HandedMerges } from './handed-merges.js';
 import { handedOverOf } from './handoff-frames.js';
 import type { HandoffReceiver } from './handoff-receiver.js';
 
@@ -23,13 +27,19 @@ export interface HoldingsDeps {
 
 /** A scan yields to the event loop after this many ids. */
 const IDS_PER_SLICE = 512;
+/** An abridged set has more than 1 KiB of elements, so a large set needs fewer than half of these. */
+const MAX_SLICES = 64;
 
 export class Holdings {
   readonly #deps: HoldingsDeps;
   readonly #receiver: HandoffReceiver;
+  readonly #merges: HandedMerges | undefined;
+  /** Several nodes often get the same set in a row. */
+  #lastSliced: { readonly whole: Uint8Array; readonly slices: readonly EncodedContact[] } | undefined;
   #isClosed = false;
 
-  constructor(deps: HoldingsDeps, receiver: HandoffReceiver) {
+  constructor(deps: HoldingsDeps, receiver: HandoffReceiver, merges?: HandedMerges) {
+    this.#merges = merges;
     this.#deps = deps;
     this.#receiver = receiver;
   }
@@ -57,21 +67,38 @@ export class Holdings {
     const ownCopy = contacts.registrations.has(id) ? contacts.ownCopy(id) : undefined;
     const copies: Copy[] = [...contacts.held.copiesOf(id), ...this.#receiver.unconfirmedCopiesOf(id)];
     if (ownCopy !== undefined) copies.push(ownCopy);
+    const waitingMerge = this.#merges?.waitingFor(id);
+    if (waitingMerge !== undefined) copies.unshift(waitingMerge);
     return copies;
   }
 
   /** Yields the copies of the ids lazily, so that each is up to date when it is sent. */
   *copiesToSend(ids: Iterable<ContactId>): Iterable<HandedOver> {
-    for (const id of ids) for (const copy of this.copiesOf(id)) yield this.toSend(copy);
+    for (const id of ids) for (const copy of this.copiesOf(id)) yield* this.toSend(copy);
   }
 
-  /** The receiver of a merge fetches the whole set by a find, so an abridged one will do. */
-  toSend(copy: Copy): HandedOver {
-    const { arbitration, options } = this.#deps;
-    const fitted = copy.contact.isLarge
-      ? { ...copy, contact: arbitration.largeSets.abridge(copy.contact) }
-      : copy;
-    return handedOverOf(fitted, options.runtime.now());
+  /** The copy in the form of a handoff. A large set becomes several merges. */
+  toSend(copy: Copy): readonly HandedOver[] {
+    const handedOver = handedOverOf(copy, this.#deps.options.runtime.now());
+    if (!copy.contact.isLarge) return [handedOver];
+    return this.#slicesOf(copy.contact).map((contact) => ({ ...handedOver, contact }));
+  }
+
+  /** Contacts of the usual size whose merge is the large set. Each is what remains of the set, abridged. */
+  #slicesOf(set: EncodedContact): readonly EncodedContact[] {
+    if (this.#lastSliced?.whole === set.bytes) return this.#lastSliced.slices;
+    const { abridged, ownPartOf } = this.#deps.arbitration.largeSets.rulesOf(set.id) as LargeSetRules;
+    const slices: EncodedContact[] = [];
+    for (let rest = set.contact; slices.length < MAX_SLICES; ) {
+      const part = abridged.arbiter(undefined, rest);
+      const slice = EncodedContact.encode(part);
+      if (slice instanceof Refusal) break;
+      slices.push(slice);
+      if (isSameJson(part.data, rest.data)) break;
+      rest = ownPartOf(rest, part, undefined);
+    }
+    this.#lastSliced = { whole: set.bytes, slices };
+    return slices;
   }
 
   /** Visits each id. Returns a promise only if there are so many that the scan must yield to the event loop. */

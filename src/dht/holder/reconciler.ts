@@ -252,6 +252,6 @@ export class Reconciler {
 
   /** Yields the replicas lazily, so that each is up to date when it is sent. */
   *#copiesToSend(ids: Iterable<ContactId>): Iterable<HandedOver> {
-    for (const id of ids) for (const copy of this.#replicasOf(id)) yield this.#holdings.toSend(copy);
+    for (const id of ids) for (const copy of this.#replicasOf(id)) yield* this.#holdings.toSend(copy);
   }
 }

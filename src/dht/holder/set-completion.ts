@@ -1,8 +1,8 @@
 // Completes a grow-only set that another holder has handed off.
 //
-// A new holder stores only what hosts confirm, so it misses the members that dead hosts added. Those still belong
-// to the set, unless its members expire with their hosts. So once any host has confirmed its contact, or is known to
-// have exited, the new holder fetches the whole set from the other holders.
+// The sender's merge may be abridged, if it runs a release up to 0.7, and `handed-merges.ts` cannot take it while an
+// undeclared arbiter has never merged. So once any host has confirmed its contact, or is known to have exited, the new
+// holder also fetches the set from the other holders.
 //
 // A holder keeps a set only while it has some host's copy. If all hosts have exited, it therefore keeps one of their
 // copies too. Otherwise the set would vanish halfway through a rolling restart, since a find needs half of the holders.

@@ -1,6 +1,6 @@
 // The faults of a history. Each ends by itself, and runs beside the next steps until then.
 
-import type { Choose } from '../../support/choose.js';
+import { type Choose, some } from '../../support/choose.js';
 import { slowRoundTripsMs } from '../faults.js';
 import { find } from './checks.js';
 import type { Fault } from './history.js';
@@ -110,6 +110,40 @@ export const changes: Record<Fault, Action> = {
       if (finder) void scene.call(finder, `find ${name}`, () => find(scene, finder, name, {}));
   },
 
+  /** On the small side of a partition, a host adds to a set that has another host there. Then it stops. */
+  async 'add while apart'(scene, choose) {
+    const { timeline } = scene;
+    const stayer = choose([...scene.registrations]);
+    const writer = choose(timeline.running.filter((one) => one !== stayer?.host && !timeline.isSeed(one)));
+    if (stayer === undefined || writer === undefined) return;
+    const { name, host } = stayer;
+    const side = [...new Set([host, writer, ...some(choose, timeline.running, choose([0, 1, 3, 7]))])];
+    scene.note(undefined, `nodes ${slotsOf(side)} are cut off from all others`);
+    const heal = timeline.cut(side, 'both');
+    await scene.sleep(choose([0, 5_000, 40_000, 100_000]));
+    await registering(scene, choose, name)(writer);
+    await scene.sleep(choose([0, 20_000, 40_000]));
+    await stop(scene, writer, choose<Stop>(['closes', 'closes', 'is killed']));
+    await scene.sleep(choose([0, 20_000]));
+    for (const finder of side.filter((one) => one !== writer).slice(0, choose([1, 3])))
+      await find(scene, finder, name, { fresh: true });
+    await scene.sleep(choose([0, 20_000, 240_000]));
+    heal();
+    scene.note(undefined, 'the partition heals');
+  },
+
+  /** A third or half of the nodes close together. These are often the ones that are closest to a name. */
+  async 'close at once'(scene, choose) {
+    const { timeline } = scene;
+    const name = choose([...scene.registrations])?.name;
+    const count = Math.floor(timeline.running.length / choose([2, 3]));
+    const holders = name !== undefined && choose([true, false]) ? timeline.holdersOf(name, scene.now) : [];
+    const leaving = [...new Set([...holders, ...some(choose, timeline.running, count)])].slice(0, count);
+    await Promise.all(
+      leaving.filter((one) => !timeline.isSeed(one)).map((one) => stop(scene, one, 'closes')),
+    );
+  },
+
   join: (scene) => scene.during(() => join(scene)),
 
   pause(scene, choose) {
@@ -125,13 +159,13 @@ export const changes: Record<Fault, Action> = {
     const { timeline } = scene;
     const victim = victimOf(scene, choose);
     if (victim === undefined) return;
-    const some = (odds: boolean[]) => timeline.up.filter((one) => one !== victim && choose(odds));
-    const group = [victim, ...some(choose([[false], [false], [true, false, false, false], [true, false]]))];
+    const others = (odds: boolean[]) => timeline.up.filter((one) => one !== victim && choose(odds));
+    const group = [victim, ...others(choose([[false], [false], [true, false, false, false], [true, false]]))];
     const way = choose(['both', 'both', 'out', 'in'] as const);
-    const others = choose([false, false, false, true]) ? some([true, false]) : undefined;
+    const from = choose([false, false, false, true]) ? others([true, false]) : undefined;
     const verb = { both: 'are cut off from', out: 'cannot send to', in: 'hear nothing from' }[way];
-    const text = `nodes ${slotsOf(group)} ${verb} ${others ? `nodes ${slotsOf(others)}` : 'all others'}`;
-    last(scene, choose, text, timeline.cut(group, way, others));
+    const text = `nodes ${slotsOf(group)} ${verb} ${from ? `nodes ${slotsOf(from)}` : 'all others'}`;
+    last(scene, choose, text, timeline.cut(group, way, from));
   },
 
   loss(scene, choose) {

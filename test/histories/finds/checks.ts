@@ -65,6 +65,14 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
       scene.entriesOf(name).some((rival) => !timeline.canDial(rival.host, host)),
     isHandedOver: (entry) => timeline.isGentle(entry.from),
     isStillHeld: (entry) => isStillHeld(scene, name, entry),
+    wasFoundWith: (entry, other) =>
+      scene.sightings.some(
+        ({ values, at }) =>
+          Math.max(entry.sureAt, other.sureAt) < at &&
+          at < from - MAX_AGE_MS &&
+          [...entry.values, ...other.values].every((value) => values.includes(value)) &&
+          timeline.hasKeptCopies(at, entry.host),
+      ),
   };
 }
 
@@ -104,6 +112,8 @@ function compare(
   const { kit } = scene;
   const values = contact && kit.valuesOf(contact);
   for (const value of values ?? []) scene.found.add(value);
+  if (values && call.startsWith('find') && (view.isCalm || call.includes('fresh')))
+    scene.sightings.push({ values, at: view.from });
   const want = expected(kit.rule, entries, view);
   const fault = faultOf(entries, want, values);
   // A miss of an id that no host has ever had proves little.
@@ -237,7 +247,14 @@ export function checkRegistered(
     { ...own, sureAt: -Infinity },
   ];
   // The merges that the host's earlier entries met are left to the finds.
-  compare(scene, host, `register ${name}`, entries, { ...view, isHandedOver: () => false }, result);
+  compare(
+    scene,
+    host,
+    `register ${name}`,
+    entries,
+    { ...view, isHandedOver: () => false, wasFoundWith: () => false },
+    result,
+  );
   const isAlone = others.every(({ sureAt, endedAt }) => Math.min(sureAt, endedAt) < from - SLACK_MS);
   if (!kit.isVersioned || !isAlone || kit.valuesOf(result)[0] === own.values[0]) return;
   scene.fail(

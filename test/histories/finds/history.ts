@@ -32,7 +32,7 @@ export type Operation =
   | 'update copies'
   | 'report nodes';
 export type DirectoryOperation = 'claim' | 'watch';
-export type Fault = keyof typeof changes | 'restart writers';
+export type Fault = keyof typeof changes | 'restart writers' | 'add while apart' | 'close at once';
 export type Kind = Operation | DirectoryOperation | Fault | 'settle';
 
 export interface FindHistory extends History<Kind> {
@@ -90,7 +90,7 @@ export function historyOf(seed: number, isCurrent = true): FindHistory {
 
 /** A history whose arbiter merges. Half of them have large sets. */
 export function historyOfSets(seed: number): FindHistory {
-  return variantOf(seed, { small: 1, merging: 1, large: 2 });
+  return variantOf(seed, seed % 4 === 1 ? { scattered: 1 } : { small: 1, merging: 1, large: 2 });
 }
 
 const setNames = arbiterNames.filter((name) => isSet(kits[name].rule));
@@ -100,6 +100,7 @@ const variants = {
   small: (seed: number) => plainHistoryOf(seed, setNames),
   merging: mergingHistoryOf,
   large: largeHistoryOf,
+  scattered: scatteredHistoryOf,
 };
 type Variant = keyof typeof variants;
 
@@ -118,14 +119,11 @@ function variantOf(seed: number, weights: Partial<Record<Variant, number>>): Fin
     ...history,
     steps: withReports(seed, steps),
     isPrefixed: variant === 'prefixed',
-    ...(choose([false, true]) && history.k === 20 && { replicas: choose([4, 5]) }),
+    ...(choose([false, true]) && history.k === 20 && !history.replicas && { replicas: choose([4, 5]) }),
   };
 }
 
-/**
- * These histories have a plain function that merges, and a calm network whose hosts close or restart one
- * by one. Only in such a network does the model know that a set must keep the elements of former hosts.
- */
+/** A plain function merges, in a calm network whose hosts close or restart one by one. */
 function mergingHistoryOf(seed: number): FindHistory {
   const choose = chooser(seed);
   const [nodes, k] = choose(weighted({ '8 4': 2, '25 4': 1, '25 20': 3, '50 20': 1 }))
@@ -167,6 +165,35 @@ function largeHistoryOf(seed: number): FindHistory {
   // Each holder merges the set at each change, so twenty holders would take minutes.
   const size = history.nodes <= 8 ? { nodes: 8 } : { nodes: 16, k: 4 };
   return { ...history, ...size, arbiter, hasBulk: false, steps: numbered(seed, steps) };
+}
+
+/** Partitions and changes of size move a set without leases to other holders, while some of its hosts leave. */
+function scatteredHistoryOf(seed: number): FindHistory {
+  const choose = chooser(seed);
+  const arbiter = choose<ArbiterName>(['large set', 'large set', 'g-set', 'custom set']);
+  const isLarge = arbiter === 'large set';
+  const size = choose([
+    { nodes: 8, k: 20 },
+    { nodes: 24, k: 20, replicas: 3 },
+    { nodes: 25, k: 4 },
+    isLarge ? { nodes: 24, k: 20, replicas: 3 } : { nodes: 40, k: 20 },
+  ]);
+  const kinds = weighted({ 'add while apart': 4, 'close at once': 2, join: 1, resize: isLarge ? 0 : 1 });
+  const round = (): PlannedStep<Kind>[] => [
+    { kind: choose(kinds), waitMs: 0 },
+    { kind: 'settle', waitMs: 0 },
+  ];
+  return {
+    ...{ seed, ...size, arbiter, seeds: 2, conditions: conditionsOf(seed) },
+    ...{ isMixed: false, hasDialOnly: false, hasKeys: false, hasBulk: false },
+    steps: numbered(seed, [
+      { kind: isLarge ? 'fill' : 'crowd', waitMs: 5_000 },
+      { kind: 'settle', waitMs: 0 },
+      ...round(),
+      ...round(),
+      ...round(),
+    ]),
+  };
 }
 
 function plainHistoryOf(seed: number, arbiters = arbiterNames): FindHistory {

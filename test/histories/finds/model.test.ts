@@ -31,6 +31,7 @@ function allowed(rule: Rule, entries: Entry[], view: Partial<View> = {}) {
     isTrusted: () => false,
     isHandedOver: () => true,
     isStillHeld: () => true,
+    wasFoundWith: () => false,
     ...view,
   });
 }

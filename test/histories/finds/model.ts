@@ -45,6 +45,8 @@ export interface View<Host = unknown> {
   isHandedOver(entry: Entry<Host>): boolean;
   /** Most holders have had the ended entry as a part of a set, and no later process of its host has ended that part. */
   isStillHeld(entry: Entry<Host>): boolean;
+  /** A find has returned both entries in one set, and no fault since can have destroyed all copies of that set. */
+  wasFoundWith(entry: Entry<Host>, other: Entry<Host>): boolean;
 }
 
 export interface Expected {
@@ -118,11 +120,14 @@ export function expected<Host>(rule: Rule, entries: readonly Entry<Host>[], view
   const isMerged = (entry: Entry<Host>) =>
     view.isHandedOver(entry) &&
     sure.some((one) => Math.max(one.sureAt, entry.sureAt) < Math.min(horizon, entry.endingAt - SLACK_MS));
+  // What a find has returned stays, through partitions too, while a host of that time keeps the set from expiring.
+  const wasFound = (entry: Entry<Host>) =>
+    sure.some((one) => one.from + one.ttlMs > view.to && view.wasFoundWith(entry, one));
   return {
     canMiss: canMiss && left.length === 0,
     may: hasCopy ? valuesOf(entries) : [],
     must,
-    kept: valuesOf([...entries.filter(isMerged), ...left]),
+    kept: valuesOf([...entries.filter(isMerged), ...entries.filter(wasFound), ...left]),
   };
 }
 

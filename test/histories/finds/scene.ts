@@ -42,6 +42,8 @@ export class FindScene extends Scene<FindHistory, Machine> {
   readonly watches = new Set<Watch>();
   /** The values that finds and watches have given. */
   readonly found = new Set<number>();
+  /** The results of the finds that were `fresh`, or ran in a calm network. */
+  readonly sightings: { readonly values: readonly number[]; readonly at: number }[] = [];
   /** The `displaced` events that are not yet checked. */
   readonly displacements: { name: string; host: Machine; own: Contact; at: number }[] = [];
   /** The calls that have not ended. */

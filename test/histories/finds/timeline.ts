@@ -38,6 +38,7 @@ export interface Machine extends Place {
   startedAt: number;
   stoppedAt: number;
   hasEnded?: boolean;
+  wasKilled?: boolean;
 }
 
 /** `upheaval`: any fault beyond the start or the stop of one node. */
@@ -132,6 +133,7 @@ export class Timeline {
     if (last !== undefined && this.now - last.at < HAND_OVER_MS) this.disturb('upheaval');
     this.disturb('stop');
     machine.stoppedAt = this.now;
+    machine.wasKilled = close === undefined;
     if (close !== undefined) await close();
     machine.hasEnded = true;
     this.#scene.group.kill(machine.address);
@@ -217,6 +219,25 @@ export class Timeline {
   isGentle(from: number): boolean {
     const isRough = this.#disturbances.some(({ type, at }) => type === 'upheaval' && at > from - SETTLE_MS);
     return !isRough && this.#cuts.size === 0 && !this.#history.isMixed;
+  }
+
+  /**
+   * Whether what the nodes other than `writer` knew at `from` has had a way to the current holders. A node may take the
+   * last copy along if it stops during a fault of links or soon after, or if it is killed while others stop too.
+   */
+  hasKeptCopies(from: number, writer: Machine): boolean {
+    const stopped = this.machines.filter(
+      ({ stoppedAt }) => from - SETTLE_MS < stoppedAt && stoppedAt <= this.now,
+    );
+    const isNearCut = (at: number) => this.#pastCuts.some((cut) => cut.from <= at && at < cut.to + SETTLE_MS);
+    const isNearStop = (one: Machine) =>
+      stopped.some((other) => other !== one && Math.abs(other.stoppedAt - one.stoppedAt) < SETTLE_MS);
+    const mayLose = (one: Machine) => isNearCut(one.stoppedAt) || (one.wasKilled && isNearStop(one));
+    // The writer is a holder like any other if it has stopped after `from`.
+    return (
+      !this.#history.isMixed &&
+      !stopped.some((one) => (one !== writer || one.stoppedAt > from) && mayLose(one))
+    );
   }
 
   /** The listening nodes that were closest to the name at that time, in a network of one transport. */
