@@ -2,8 +2,9 @@
 //
 // A contact that its host has confirmed is enough by itself. Three weaker results are not trusted if most
 // holders failed to respond: "not found", the contact of an unresponsive host, and a value that may be
-// incomplete because the lookup was cut short. There is one exception, only if `replicas` is less than k: one
-// responding holder is enough if the lookup was not cut short and a majority of the k closest nodes responds.
+// incomplete because the lookup was cut short, or because it is a set that no holder has returned.
+// There is one exception, only if `replicas` is less than k:
+// one responding holder is enough if the lookup was not cut short and a majority of the k closest nodes responds.
 //
 // A holder that the lookup chose not to ask has not failed to respond. So a healthy find that stops after 8
 // of 20 holders (NOT_FOUND_RESPONSES in `search.ts`) passes this test.
@@ -52,7 +53,7 @@ export interface HolderCounts {
 export interface Findings {
   /** The arbiter's result for the usable copies that the search has collected. */
   readonly value: Copy | undefined;
-  /** Whether `value` is a set to which several hosts contribute. Only computed if the lookup was cut short. */
+  /** Whether `value` is a set to which several hosts contribute. */
   readonly isSet: boolean;
   readonly ending: Ending;
   /** One entry per transport. Computed lazily, because most finds do not need it. */
@@ -222,6 +223,8 @@ function dependsOnHolders(findings: Findings, context: SearchContext): boolean {
   if (mayValueBeElsewhere(findings, context)) return true;
   // We cannot ask an unresponsive host whether it has withdrawn its contact, so enough holders must tell us.
   if (value?.silent === 'host') return true;
+  // Only holders have all parts of a set. If none has responded, the value is just what some hosts have added.
+  if (isSet && findings.holders().every(({ count, unanswered }) => unanswered === count)) return true;
   const mayBeIncomplete = isSet || value?.silent !== undefined;
   return mayBeIncomplete && isCutShort(ending);
 }
