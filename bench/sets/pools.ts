@@ -50,10 +50,11 @@ export async function fillAndReplace(
 
     for (let i = 0; i < Math.max(hosts, NODES); i++) await start(`node-${i}`);
     for (let i = 1; i < hosts; i++) await group.get(`node-${i}`).register(partOf(i, workers));
-    await group.runtime.sleep(5_000);
+    await group.runtime.sleep(20_000);
     await traffic('the last register', () => group.get('node-0').register(partOf(0, workers)));
+    await traffic('the next 10 s, in which holders compare', () => group.runtime.sleep(9_000));
     const reader = await start('reader');
-    await group.runtime.sleep(10_000);
+    await group.runtime.sleep(20_000);
     await traffic('a find', () => count('workers found', reader, false));
 
     const holders = closestNames([...group.byName.keys()], replicas);

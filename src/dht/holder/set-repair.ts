@@ -37,8 +37,8 @@ export interface SetRepairDeps
 
 /** The comparison of one version of a set with one successor. */
 interface Comparison {
-  /** The stored version. The store keeps these bytes for as long as the set is unchanged. */
-  readonly version: Uint8Array;
+  /** The store keeps the same bytes for as long as the set is unchanged. */
+  readonly set: EncodedContact;
   /** The id of the set itself if this node is not a holder. */
   readonly successor: ContactId | undefined;
   attempts: number;
@@ -46,8 +46,10 @@ interface Comparison {
   dueAt: number;
 }
 
-/** Changes are collected for this long. By then a host has normally reached all holders itself. */
+/** Changes are collected for this long. */
 const GATHER_MS = 5_000;
+/** A version is compared only this much later. By then its host has normally reached all holders itself. */
+const IN_FLIGHT_MS = 1_000;
 /** The pause between two sets, which leaves the peers' rate limits to the application. */
 const PAUSE_MS = 5;
 /** The pauses between attempts double, and add up to five minutes. */
@@ -102,8 +104,11 @@ export class SetRepair {
   }
 
   async #runRound(): Promise<void> {
-    for (const [id, comparison] of await this.#takeDue()) {
+    const due = await this.#takeDue();
+    await this.#deps.alarms.sleep(IN_FLIGHT_MS);
+    for (const [id, comparison] of due) {
       const isSettled = await this.#walkRing(id, comparison).catch(() => false);
+      comparison.set.forgetParsed();
       const isOver = isSettled || ++comparison.attempts >= MAX_ATTEMPTS;
       comparison.dueAt = isOver
         ? Infinity
@@ -132,25 +137,28 @@ export class SetRepair {
     return due;
   }
 
+  /** The store puts a merge first. A set without one has a single copy. */
+  #storedSet(id: ContactId): EncodedContact | undefined {
+    return this.#deps.contacts.held.copiesOf(id)[0]?.contact;
+  }
+
   /** The record of the set, which starts anew if its version or our successor has changed. */
   #comparisonOf(id: ContactId): Comparison | undefined {
-    // The store puts a merge first. A set without one has a single copy.
-    const set = this.#deps.contacts.held.copiesOf(id)[0]?.contact;
+    const set = this.#storedSet(id);
     if (set === undefined) return void this.#comparisons.delete(id);
     const holders = this.#holdersOf(set, nodesNear(set.key, this.#deps));
     const successor = holders.includes(this.#deps.self.contact) ? this.#successorsIn(holders)[0]?.id : id;
     const last = this.#comparisons.get(id);
-    if (last?.version === set.bytes && last.successor === successor) return last;
-    const comparison = { version: set.bytes, successor, attempts: 0, dueAt: this.#now };
+    if (last?.set.bytes === set.bytes && last.successor === successor) return last;
+    const comparison = { set, successor, attempts: 0, dueAt: this.#now };
     this.#comparisons.set(id, comparison);
     return comparison;
   }
 
   /** Resolves to whether there was nothing to mend. */
-  async #walkRing(id: ContactId, { attempts }: Comparison): Promise<boolean> {
+  async #walkRing(id: ContactId, { set, attempts }: Comparison): Promise<boolean> {
     const { contacts, self, arbitration } = this.#deps;
-    const set = contacts.held.copiesOf(id)[0]?.contact;
-    if (set === undefined) return true;
+    if (this.#storedSet(id) === undefined) return true;
     const holders = await this.#findHolders(set);
     const freshness = { ...ANY_COPY, readsLargeSet: arbitration.largeSets.rulesOf(id) !== undefined };
     const query = { target: { id: set.idBytes }, exactWillDo: true, freshness };
@@ -158,8 +166,9 @@ export class SetRepair {
     for (const node of this.#successorsIn(holders)) {
       const response = await this.#deps.findNode(node, query, {}).catch(() => undefined);
       const isAvailable = response !== undefined && response.unsure !== 'closing';
-      if (isAvailable && this.#hasAllOf(id, node, response)) {
-        if (isSettled && !holders.includes(self.contact)) contacts.replicas.forget(id);
+      if (isAvailable && this.#hasAllOf(set, node, response)) {
+        const isUnchanged = this.#storedSet(id)?.bytes === set.bytes;
+        if (isSettled && isUnchanged && !holders.includes(self.contact)) contacts.replicas.forget(id);
         break;
       }
       // A release up to 0.7 keeps only the abridged set, however often it gets the whole.
@@ -200,11 +209,10 @@ export class SetRepair {
     return rank < 0 ? holders : [...holders.slice(rank + 1), ...holders.slice(0, rank)];
   }
 
-  #hasAllOf(id: ContactId, from: EncodedContact, { exact }: Nodes): boolean {
-    const { held, screening } = this.#deps.contacts;
-    const ours = held.copiesOf(id)[0]?.contact;
-    if (ours === undefined) return true;
-    if (exact?.contact.id !== id || exact.ttlSeconds === 0) return false;
+  #hasAllOf(ours: EncodedContact, from: EncodedContact, { exact }: Nodes): boolean {
+    const { screening } = this.#deps.contacts;
+    if (this.#storedSet(ours.id) === undefined) return true;
+    if (exact?.contact.id !== ours.id || exact.ttlSeconds === 0) return false;
     if (exact.contact.equals(ours)) return true;
     return (
       screening.refusalOf(exact.contact, { from }) === undefined && !this.#wouldGrow(exact.contact, ours)
