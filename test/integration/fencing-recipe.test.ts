@@ -133,6 +133,23 @@ describe("the manual's fenced cart", () => {
     expect(await other.items()).to.deep.equal(['tea', 'jam']);
   });
 
+  it('refuses a late write after a failover in which the database forgot its epoch', async () => {
+    const [first, second] = [await startHost(), await startHost()];
+    const old = await first.open();
+    await pool.query('DELETE FROM carts');
+    await (await second.open()).add('tea');
+    expect(await outcomeOf(old.add('stale'))).to.equal('the epoch of cart has changed');
+    expect(await stored()).to.deep.equal(['tea']);
+  });
+
+  it('does not save what a caller does to a result', async () => {
+    const cart = await (await startHost()).open();
+    (await cart.add('tea')).pop();
+    await cart.add('jam');
+    (await cart.items()).pop();
+    expect(await cart.add('oat')).to.deep.equal(['tea', 'jam', 'oat']);
+  });
+
   it('refuses a read at a former owner', async () => {
     const host = await startHost();
     const cart = await host.open();
