@@ -139,7 +139,10 @@ export function checkRejection(
   if (machine.stoppedAt <= scene.now) return;
   const text = `${call} rejects: ${error.code}, ${error.message}`;
   const { timeline } = scene;
-  if (timeline.isCalm(from) || (call.startsWith('find') && timeline.lacksOnlyOne(machine, from)))
+  // Client-only nodes hold nothing, so the last listening node is alone. Without `expect: 1`, it must not report a miss.
+  const isAlone = timeline.up.every((one) => one === machine || one.isClientOnly);
+  if (isAlone && error.code === 'ERR_NO_NODES') scene.trace(machine, text);
+  else if (timeline.isCalm(from) || (call.startsWith('find') && timeline.lacksOnlyOne(machine, from)))
     scene.fail('rejection', machine, text);
   else scene.trace(machine, text);
 }
