@@ -63,6 +63,7 @@ export function gSet(options: GSetOptions): SharedArbiter {
 
   function within(contactBytes: number, rule: FieldRule): Arbiter {
     const rules = composeWithin(contactBytes, { rest: vectorClock(), fields: { [`data.${path}`]: rule } });
+    rules.arbiter.mismatchOf = (set, part) => mismatchOf(set, part, place);
     return {
       arbiter: described(rules.arbiter, description),
       arbiterDefaults(contact, context) {
@@ -98,6 +99,17 @@ function asLargeSet(large: Arbiter, abridged: Arbiter, place: Path): Arbiter {
     arbiter: large.arbiter,
     arbiterDefaults: (contact, context) => checkPart(large.arbiterDefaults(contact, context), place),
   };
+}
+
+/** An array and an object do not merge. An empty one has no elements to lose. */
+function mismatchOf(set: Contact, part: Contact, place: Path): string | undefined {
+  const [expected, given] = [set, part].map((contact) => {
+    const elements = read(contact, place);
+    if (sizeOf(elements).entries === 0) return undefined;
+    return Array.isArray(elements) ? 'an array' : 'an object';
+  });
+  if (expected === undefined || given === undefined || expected === given) return undefined;
+  return `${place.join('.')} must be ${expected} like the existing set, got ${given}`;
 }
 
 /** Only the merge may be large. The usual cause of a large part is an application that writes back what it has found. */

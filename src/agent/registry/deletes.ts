@@ -1,6 +1,6 @@
 // Deletes an entity at any agent: its own record, and the rows of other hosts by tombstones.
 
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
@@ -68,11 +68,8 @@ export class Deletes {
     const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
     if (record === undefined) {
       if (program) throw hostedByProgram(rivals.hostOf(program));
-      if (parts[0])
-        throw new DisgoverError(
-          'HOSTED_ELSEWHERE',
-          `it is a set: delete the part of ${rivals.hostOf(parts[0])} there`,
-        );
+      const part = parts.find(isLiving) ?? parts[0];
+      if (part) throw partHostedBy(rivals.hostOf(part));
       if (ended.length + earlier.length === 0) return undefined;
     }
     const tombstones = rivals.tombstonesFor(ended, record !== undefined);
@@ -91,6 +88,7 @@ export class Deletes {
     const found = await this.#deps.find(id, { fresh: true, timeoutMs: HOST_MS });
     if (!found || hasRow() || records.get(id)) return hasRow();
     authorize?.(found);
+    if (rivals.isPart(EncodedContact.from(found))) throw partHostedBy('another node');
     throw hostedByProgram(`another node (${addressOf(found)})`);
   }
 }
@@ -129,6 +127,13 @@ async function deleteByTakeOver(node: Disgover, rivals: Rivals, listing: Listing
       'HOSTED_ELSEWHERE',
       `${rivals.hostOf(listing)} runs an earlier release and keeps it: delete it there`,
     );
+}
+
+function partHostedBy(host: string): DisgoverError {
+  return new DisgoverError(
+    'HOSTED_ELSEWHERE',
+    `it is a set, and ${host} has a part that only it can delete: if that host has stopped, restart it or let the part expire`,
+  );
 }
 
 function hostedByProgram(host: string): DisgoverError {

@@ -316,7 +316,7 @@ export class Puts {
     // A put replaces this agent's part of a set, also if it has no set any more.
     if (host.isPart(next.contact) || host.isPart(before.contact.contact)) return next;
     const kept = this.#rivals.decide(before.contact, next);
-    // A failing record is not registered at the node, so `versions.check` above has not counted its elements.
+    // A waiting standby is not registered at the node, so `versions.check` above has not counted its elements.
     if (kept.isLarge) host.versions.check(kept, foundSet);
     if (!kept.equals(before.contact)) return kept;
     if (contains(kept.contact, { ...given, transport: kept.contact.transport }) || this.#rivals.isPart(kept))

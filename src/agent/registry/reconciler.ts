@@ -52,7 +52,7 @@ export class Reconciler {
     const { versions } = rows.host;
     const record = records.get(id);
     if (this.#stopped.signal.aborted) return;
-    if (record === undefined || !this.#isListable(record))
+    if (record === undefined || !this.#belongsInDht(record))
       return this.#asOwnChange(() => versions.withdraw(id));
     const { contact } = record;
     if (versions.own(id) === contact) return;
@@ -120,9 +120,13 @@ export class Reconciler {
     this.#stopped.abort();
   }
 
-  #isListable(record: RegistrationRecord): boolean {
-    if (isFailing(this.#deps.records.healthOf(record))) return false;
-    const { rows, rivals } = this.#deps;
+  /**
+   * A failing record is withdrawn, because it can be published again. That is not so for a set without leases: the
+   * withdrawal of its last part also deletes the elements of hosts that have left. Such a part only leaves the list.
+   */
+  #belongsInDht(record: RegistrationRecord): boolean {
+    const { records, rows, rivals } = this.#deps;
+    if (isFailing(records.healthOf(record)) && !rows.host.versions.isAddition(record.contact)) return false;
     const listed = record.isStandby ? rows.directory.find(record.contact.id) : undefined;
     if (listed === undefined || listed.equals(record.contact)) return true;
     return (

@@ -34,6 +34,8 @@ export type ArbiterFunction = {
   countDropped?: (merged: Contact, part: Contact) => number;
   /** Set by `compose`: merges the fields of a restarted node's two contacts, without keeping the rest of the old one. */
   mergeFields?: (earlier: Contact | undefined, latest: Contact) => Contact;
+  /** Set by `gSet`. Says why one of the two would replace the other instead of merging with it, if that is so. */
+  mismatchOf?: (set: Contact, part: Contact) => string | undefined;
   /** Set by a `gSet` without bounds, whose merges may exceed the size of a host's contact. */
   largeSet?: LargeSetRules;
   /** Mistakes in the arbiter's options. A node reports them when it starts. */

@@ -185,11 +185,13 @@ export interface Versions {
   latest(id: ContactId): Contact | undefined;
   /** Builds the version after `known`, with address and arbiter fields. @throws as `node.register`. */
   next(contact: ContactInput, known: Contact | undefined): PackedContact;
+  /** Whether the arbiter declares the version a part of a set without leases. */
+  isAddition(version: PackedContact): boolean;
   /** If the contact adds to a set without leases, returns the function that reads this set from its holders. */
   readerOfSet(
     contact: ContactInput & { readonly id: ContactId },
   ): (() => Promise<Contact | undefined>) | undefined;
-  /** @throws DisgoverError if `arbiterAdmission` refuses the version, or the set that was read has no room for it. */
+  /** @throws DisgoverError if `arbiterAdmission` refuses the version, or the set that was read cannot take it. */
   check(version: PackedContact, foundSet: Contact | undefined): void;
   /** The version that is registered here. */
   own(id: ContactId): PackedContact | undefined;

@@ -134,6 +134,11 @@ export class Arbitration {
     }
   }
 
+  /** Why the part has the wrong form for the set, if it has. */
+  mismatchOf(set: EncodedContact, part: EncodedContact): string | undefined {
+    return this.#stateFor(part.id).arbiter.mismatchOf?.(set.contact, part.contact);
+  }
+
   /** Whether two sets are too large together, and the arbiter has no rule of its own for dropping elements. */
   areTooLargeToMerge(a: EncodedContact, b: EncodedContact): boolean {
     const hasLimits = this.#stateFor(a.id).arbiter.countDropped !== undefined;

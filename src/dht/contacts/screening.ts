@@ -84,13 +84,18 @@ export class Screening {
   /**
    * Returns `ended` if the copy's host is dead or has lost the id to a claim. Otherwise the cluster, or another
    * plugin, may report the copy as `ended` or `doubtful`. `undefined` means that the copy seems current.
+   *
+   * A set without leases outlives its hosts, so neither their death nor their health ends a part of it. As outside a
+   * cluster, the part lasts until it expires, or its host withdraws or denies it.
    */
   staleness(copy: Copy): Staleness | undefined {
     const { deadHosts, takenOver } = this.#stores;
     // A merge of several contacts has no single host that could have died or lost the id.
     if (copy.isMerge) return undefined;
-    if (deadHosts.hasHostOf(copy.contact) || takenOver.find(copy) !== undefined) return 'ended';
-    return this.#stalenessFromExtensions(copy.contact);
+    if (takenOver.find(copy) !== undefined) return 'ended';
+    const { contact } = copy;
+    const staleness = deadHosts.hasHostOf(contact) ? 'ended' : this.#stalenessFromExtensions(contact);
+    return staleness && this.#deps.arbitration.isGrowOnlySet(contact) ? undefined : staleness;
   }
 
   /**

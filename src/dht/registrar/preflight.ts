@@ -44,6 +44,8 @@ export class Preflight {
     const refusal = admission?.refusalOfOwn(version, previous, self.contact.id);
     if (refusal !== undefined || !this.isAddition(version)) return refusal;
     const set = contacts.knownSet(version.id, foundSet);
+    const mismatch = set && arbitration.mismatchOf(set, version);
+    if (mismatch !== undefined) return new Refusal('BAD_CONTACT', mismatch);
     if (set !== undefined && !this.#hasRoom(set, version))
       return new Refusal(
         'SET_FULL',

@@ -70,6 +70,10 @@ export class ExactVersions implements Versions, IdRules {
     return builder.nextOf(previousVersion, builder.read(contact));
   }
 
+  isAddition(version: PackedContact): boolean {
+    return this.#deps.preflight.isAddition(encodedOf(version));
+  }
+
   readerOfSet(contact: ContactInput & { readonly id: ContactId }): ReturnType<Versions['readerOfSet']> {
     const { builder, preflight } = this.#deps;
     const isAddition =

@@ -1,0 +1,151 @@
+// A set without leases ends only when its last part is unregistered or expires.
+
+import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.js';
+import { Disgover } from '../../../src/index.js';
+import { memory } from '../../../transports/memory/index.js';
+import type { Machine } from '../../support/agent-machines.js';
+import { outcome, put, remove, restart, type Story, story } from '../../support/simulated-agents.js';
+
+const PATH = '/v1/names/pool';
+const NOT_FOUND = '404 ERR_CONTACT_NOT_FOUND';
+const node = () => gSet({ path: 'workers' });
+const setStory = (tell: (told: Story) => Promise<void>) => story(tell, { node });
+const add = (agent: Machine, workers: object, terms = {}) =>
+  put(agent, 'pool', { data: { workers }, ...terms });
+
+async function read(agent: Machine, query = '?fresh=true'): Promise<unknown> {
+  const answer = await agent.ask('GET', PATH + query);
+  return answer.status === 200 ? answer.json.data.workers : outcome(answer);
+}
+
+function outsider({ world: { network, runtime }, b }: Story): Promise<Disgover> {
+  const transport = memory({ network, host: '127.1.2.1', port: 1 });
+  return Disgover.start({ transport, runtime, seeds: [b.node.contact], ...node() });
+}
+
+const outages: Record<string, (agent: Machine, isOn: boolean) => Promise<{ status: number }>> = {
+  'maintenance of its last part': (agent, isOn) => agent.ask(isOn ? 'PUT' : 'DELETE', `${PATH}/maintenance`),
+  'maintenance of its last agent': (agent, isOn) => agent.ask(isOn ? 'PUT' : 'DELETE', '/v1/maintenance'),
+  'a failing check of its last part': (agent, isOn) =>
+    agent.ask('POST', `${PATH}/report`, { status: isOn ? 'critical' : 'passing' }),
+};
+
+describe('a set without leases in a cluster', () => {
+  for (const [what, switchOutage] of Object.entries(outages))
+    it(
+      `keeps the elements of former hosts through ${what}`,
+      setStory(async ({ a, b, c, sleep }) => {
+        await add(a, ['a'], { check: { ttl: 600 } });
+        await add(b, ['b']);
+        await remove(b, 'pool');
+        for (const isOn of [true, false]) {
+          expect((await switchOutage(a, isOn)).status).to.be.below(300);
+          await sleep(10_000);
+          expect(c.cluster.get({ name: 'pool' }) === undefined).to.equal(isOn);
+          for (const agent of [a, b, c]) expect(await read(agent)).to.deep.equal(['a', 'b']);
+        }
+      }),
+    );
+
+  it(
+    'is renewed by an agent that restarts in maintenance, and expires after its death @slow',
+    setStory(async ({ a, b, sleep }) => {
+      await add(a, ['a']);
+      await add(b, ['b']);
+      await remove(b, 'pool');
+      await a.ask('PUT', `${PATH}/maintenance`);
+      await restart(a);
+      await sleep(3_700_000);
+      expect(await read(b)).to.deep.equal(['a', 'b']);
+      await a.stop('kill');
+      await sleep(3_700_000);
+      expect(await read(b)).to.equal(NOT_FOUND);
+    }),
+  );
+
+  it(
+    'outlives its only agent, unlike an ordinary name',
+    setStory(async (told) => {
+      const { a, b, c, sleep } = told;
+      const reader = await outsider(told);
+      await add(a, ['a']);
+      await put(a, 'db', { data: {} });
+      await sleep(2_000);
+      await a.stop('kill');
+      for (const ms of [1_000, 15_000, 60_000]) {
+        await sleep(ms);
+        for (const agent of [b, c])
+          for (const query of ['', '?fresh=true']) expect(await read(agent, query)).to.deep.equal(['a']);
+        expect((await reader.find({ name: 'pool' }, { fresh: true }))?.data).to.deep.equal({
+          workers: ['a'],
+        });
+      }
+      expect(outcome(await b.ask('GET', '/v1/names/db?fresh=true'))).to.equal(NOT_FOUND);
+    }),
+  );
+
+  it(
+    'outlives its only host, if that is no member',
+    setStory(async (told) => {
+      const { a, b, c, sleep } = told;
+      const host = await outsider(told);
+      await host.register({ name: 'pool', data: { workers: ['x'] } });
+      await host.close({ withdraw: false });
+      await sleep(15_000);
+      for (const agent of [a, b, c]) expect(await read(agent)).to.deep.equal(['x']);
+      expect((await remove(a, 'pool')).json.message).to.include('let the part expire');
+    }),
+  );
+
+  it(
+    "lets a killed agent's part be deleted only there, after a restart",
+    setStory(async ({ a, b, sleep }) => {
+      await add(a, ['a']);
+      await sleep(2_000);
+      await a.stop('kill');
+      await sleep(30_000);
+      const refusal = await remove(b, 'pool');
+      expect(outcome(refusal)).to.equal('409 ERR_HOSTED_ELSEWHERE');
+      expect(refusal.json.message).to.include('restart it');
+      await a.start();
+      await sleep(5_000);
+      await remove(a, 'pool');
+      await sleep(2_000);
+      expect(await read(b)).to.equal(NOT_FOUND);
+    }),
+  );
+
+  it(
+    "gives an agent's whole part the ttl of the latest put",
+    setStory(async ({ a, b, sleep }) => {
+      await add(a, ['first'], { ttl: 5 });
+      await add(a, ['second']);
+      await sleep(10_000);
+      expect(await read(b)).to.have.members(['first', 'second']);
+      await add(a, ['third'], { ttl: 5 });
+      await sleep(10_000);
+      expect(await read(b)).to.equal(NOT_FOUND);
+    }),
+  );
+
+  for (const [set, other, empty] of [
+    [['x'], { y: 1 }, {}],
+    [{ y: 1 }, ['x'], []],
+  ] as const)
+    it(
+      `refuses to add ${JSON.stringify(other)} to ${JSON.stringify(set)}`,
+      setStory(async (told) => {
+        const { a, b, c } = told;
+        await add(a, set);
+        for (const agent of [a, b]) expect(outcome(await add(agent, other))).to.equal('400 ERR_BAD_CONTACT');
+        const host = await outsider(told);
+        const codes: string[] = [];
+        host.on('registrationRefused', ({ code }) => codes.push(code));
+        await host.register({ name: 'pool', data: { workers: other } });
+        expect(codes).to.deep.equal(['BAD_CONTACT']);
+        expect((await add(b, empty)).status).to.be.below(300);
+        expect(await read(c)).to.deep.equal(set);
+      }),
+    );
+});
