@@ -121,12 +121,12 @@ export class Reconciler {
   }
 
   /**
-   * A failing record is withdrawn, because it can be published again. That is not so for a set without leases: the
+   * A failing record is withdrawn, because it can be published again. That is not so for a `gSet` without leases: the
    * withdrawal of its last part also deletes the elements of hosts that have left. Such a part only leaves the list.
    */
   #belongsInDht(record: RegistrationRecord): boolean {
     const { records, rows, rivals } = this.#deps;
-    if (isFailing(records.healthOf(record)) && !rows.host.versions.isAddition(record.contact)) return false;
+    if (isFailing(records.healthOf(record)) && !rows.host.versions.outlivesHost(record.contact)) return false;
     const listed = record.isStandby ? rows.directory.find(record.contact.id) : undefined;
     if (listed === undefined || listed.equals(record.contact)) return true;
     return (

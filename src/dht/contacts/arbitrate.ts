@@ -112,6 +112,15 @@ export class Arbitration {
   }
 
   /**
+   * Whether the contact is a `gSet` without leases, which does not depend on its host's health. A contact of another merging
+   * arbiter may describe one server, such as one with a `union` of tags.
+   */
+  outlivesHost(contact: EncodedContact): boolean {
+    const description = descriptionOf(this.#stateFor(contact.id).arbiter);
+    return description?.startsWith('g-set ') === true && this.isGrowOnlySet(contact);
+  }
+
+  /**
    * Whether other hosts' contacts may add to this one. One contact cannot show that, so it is assumed unless the arbiter
    * says otherwise. The contact must parse.
    */

@@ -85,7 +85,7 @@ export class Screening {
    * Returns `ended` if the copy's host is dead or has lost the id to a claim. Otherwise the cluster, or another
    * plugin, may report the copy as `ended` or `doubtful`. `undefined` means that the copy seems current.
    *
-   * A set without leases outlives its hosts, so neither their death nor their health ends a part of it. As outside a
+   * A `gSet` without leases outlives its hosts, so neither their death nor their health ends a part of it. As outside a
    * cluster, the part lasts until it expires, or its host withdraws or denies it.
    */
   staleness(copy: Copy): Staleness | undefined {
@@ -95,7 +95,7 @@ export class Screening {
     if (takenOver.find(copy) !== undefined) return 'ended';
     const { contact } = copy;
     const staleness = deadHosts.hasHostOf(contact) ? 'ended' : this.#stalenessFromExtensions(contact);
-    return staleness && this.#deps.arbitration.isGrowOnlySet(contact) ? undefined : staleness;
+    return staleness && this.#deps.arbitration.outlivesHost(contact) ? undefined : staleness;
   }
 
   /**

@@ -70,8 +70,8 @@ export class ExactVersions implements Versions, IdRules {
     return builder.nextOf(previousVersion, builder.read(contact));
   }
 
-  isAddition(version: PackedContact): boolean {
-    return this.#deps.preflight.isAddition(encodedOf(version));
+  outlivesHost(version: PackedContact): boolean {
+    return this.#node.arbitration.outlivesHost(encodedOf(version));
   }
 
   readerOfSet(contact: ContactInput & { readonly id: ContactId }): ReturnType<Versions['readerOfSet']> {

@@ -1,7 +1,10 @@
 // A set without leases ends only when its last part is unregistered or expires.
 
 import { expect } from 'chai';
+import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
+import { union } from '../../../arbiters/union.js';
+import { vectorClock } from '../../../arbiters/vector-clock.js';
 import { Disgover } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import type { Machine } from '../../support/agent-machines.js';
@@ -148,4 +151,19 @@ describe('a set without leases in a cluster', () => {
         expect(await read(c)).to.deep.equal(set);
       }),
     );
+});
+
+describe('a server whose contact has a union', () => {
+  it(
+    'is hidden by maintenance, unlike a gSet',
+    story(
+      async ({ a, b, sleep }) => {
+        await add(a, ['a']);
+        await a.ask('PUT', `${PATH}/maintenance`);
+        await sleep(2_000);
+        expect(await b.node.find({ name: 'pool' })).to.equal(undefined);
+      },
+      { node: () => compose({ rest: vectorClock(), fields: { 'data.workers': union() } }) },
+    ),
+  );
 });
