@@ -10,6 +10,9 @@ export type ConditionName =
   | 'peerUnresponsive'
   | 'belowQuorum'
   | 'quorumTooSmall'
+  | 'young'
+  | 'unproved'
+  | 'pledgesFull'
   | 'paused'
   | 'claimLost'
   | 'claimUndecided'
@@ -32,6 +35,8 @@ export interface Condition {
   /** The message at its end, if that is no recovery. Default: `ended: ` and the title. */
   readonly endTitle?: () => string | undefined;
   readonly fields?: object;
+  /** For a condition that is part of normal operation. Default: `warn`. */
+  readonly level?: 'info';
   /** It is not reported if it ends within this time. Default 0. */
   readonly afterMs?: number;
   /** Whether it still holds. By default, it does until a minute after it was last raised. */

@@ -28,6 +28,8 @@ export interface LocalView {
   /** The nodes that lookups skip at present. Simulations check that each `isSilentOrGone`. */
   skippedNodes(): readonly Contact[];
   isSilentOrGone(node: Contact): boolean;
+  /** The node's option, if its claims are at the proved level. */
+  readonly maxLeaseMs: number | undefined;
   /** The timeout of a request, learned from the round trips to all peers. */
   readonly requestTimeoutMs: number;
   /** Whether a simulated network has crashed the node's host. */

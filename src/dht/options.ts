@@ -73,6 +73,13 @@ export interface DisgoverOptions {
    */
   readonly quorum?: number;
 
+  /**
+   * With `quorum`, turns on the proved level of claims: `stillOwns()` is never true in two processes at once. No lease may
+   * be longer, and a claim without one gets this. A node counts for new claims only after it has listened for this long.
+   * From 2 s to 20 min; use the same value on all nodes. Default: none, and claims are best effort.
+   */
+  readonly maxLeaseMs?: number;
+
   /** The name of the group, 1 to 64 bytes of UTF-8. Nodes of other groups are refused. Default: `default`. */
   readonly group?: string;
 
@@ -217,6 +224,7 @@ export interface ResolvedOptions {
   readonly sources: readonly BootstrapSource[];
   readonly expected: number | undefined;
   readonly quorum: number | undefined;
+  readonly maxLeaseMs: number | undefined;
   readonly group: string;
   readonly id: ContactId;
   readonly identity: Identity | undefined;
@@ -253,6 +261,7 @@ const OPTION_NAMES = [
   'seeds',
   'expect',
   'quorum',
+  'maxLeaseMs',
   'group',
   'id',
   'identity',
@@ -316,6 +325,7 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   if (options.expect !== undefined) checkInteger('expect', options.expect, 1, limits.expectedNodes);
   // Half of any side of a partition falls into one bucket of the routing table, which has room for k nodes.
   if (options.quorum !== undefined) checkInteger('quorum', options.quorum, 1, 2 * tuning.k);
+  checkMaxLease(options);
   return {
     transports,
     runtime,
@@ -325,6 +335,7 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
     ...resolveSeeds(seeds, transports),
     expected: options.expect,
     quorum: options.quorum,
+    maxLeaseMs: options.maxLeaseMs,
     ...resolveIdentity(options, runtime),
     secrets: new GroupSecrets(options.secret),
     admit: options.admit,
@@ -542,4 +553,14 @@ function checkMethods<Value extends object>(
   for (const method of methods)
     if (typeof value[method] !== 'function') throw badOption(`${name} lacks ${method}()`);
   return value;
+}
+
+function checkMaxLease({ maxLeaseMs, quorum }: Pick<DisgoverOptions, 'maxLeaseMs' | 'quorum'>): void {
+  if (maxLeaseMs === undefined) return;
+  checkInteger('maxLeaseMs', maxLeaseMs, limits.claimLeaseLeastMs, limits.republishMs);
+  if (quorum === undefined)
+    throw new DisgoverError(
+      'BAD_OPTION',
+      'maxLeaseMs needs quorum: use more than half of the largest size of the group',
+    );
 }

@@ -21,9 +21,9 @@ export interface Warning {
 }
 
 /** Without a name, it is a mistake. */
-export interface Problem extends Omit<Condition, 'name'> {
+export interface Problem extends Omit<Condition, 'name' | 'level'> {
   readonly name?: ConditionName;
-  readonly level?: 'error';
+  readonly level?: 'error' | 'info';
 }
 
 export interface WarningsDeps {

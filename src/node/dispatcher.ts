@@ -40,7 +40,9 @@ export interface DispatcherDeps {
   readonly interner: { dropUnused(now: number): void };
   readonly reservations: { dropExpired(): void };
   readonly formerOwners: { dropExpired(): void };
-  readonly claims: { readonly ownerships: { readonly leases: Leases } };
+  readonly groupTerms: { onNodeAdded(node: EncodedContact): void } | undefined;
+  readonly ledger: { dropExpired(): void } | undefined;
+  readonly claims: { readonly size: number; readonly ownerships: { readonly leases: Leases } };
   readonly bootstrap: Bootstrap;
 }
 
@@ -81,6 +83,8 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     reservations.dropExpired();
     formerOwners.dropExpired();
     claims.ownerships.leases.renewOrExpire();
+    if (claims.size === 0) claims.ownerships.leases.dropEmptyBooks();
+    this.#deps.ledger?.dropExpired();
     registrar.triggers.onTick();
     peers.onTick();
   }
@@ -90,6 +94,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     this.#deps.liveness.recordArrival(node);
     reports.emitTableChange('nodeAdded', node);
     this.#deps.groupSize.onNodeAdded(node);
+    this.#deps.groupTerms?.onNodeAdded(node);
     bootstrap.onNodeAdded(node);
     registrar.onNodeAdded(node);
     handoff?.onNodeAdded(node);

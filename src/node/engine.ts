@@ -7,6 +7,7 @@ import { DisgoverError, Refusal } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Abortable } from '../base/runtime/abort.js';
 import { Alarms } from '../base/runtime/alarms.js';
+import { ElapsedClock } from '../base/runtime/elapsed-clock.js';
 import { TickBudget } from '../base/runtime/tick-budget.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
@@ -18,6 +19,7 @@ import { Peers } from '../dht/bootstrap/peers.js';
 import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
 import { Claims } from '../dht/claim/claims.js';
 import { FormerOwners } from '../dht/claim/former-owners.js';
+import { GroupTerms } from '../dht/claim/pledges/terms.js';
 import { Reservations } from '../dht/claim/reservations.js';
 import { TakeoverVotes } from '../dht/claim/takeover-votes.js';
 import { Confirmer } from '../dht/confirm/confirmer.js';
@@ -147,6 +149,9 @@ export class Engine extends WithOptions {
   readonly registrar: Registrar = new Registrar(this);
 
   // Claims and watches
+  readonly elapsed = new ElapsedClock(this.options.runtime);
+  readonly groupTerms: GroupTerms | undefined =
+    this.options.maxLeaseMs === undefined ? undefined : new GroupTerms(this);
   readonly takeoverVotes: TakeoverVotes = new TakeoverVotes(this);
   readonly reservations: Reservations = new Reservations(this);
   readonly formerOwners: FormerOwners = new FormerOwners(this);
@@ -157,6 +162,7 @@ export class Engine extends WithOptions {
   handoff: ServingParts['handoff'] | undefined;
   relayService: ServingParts['relayService'] | undefined;
   watchers: ServingParts['watchers'] | undefined;
+  ledger: ServingParts['ledger'];
   answerFindNode: ServingParts['answerFindNode'] = (request, session) =>
     answerAsClient(request, session, this);
 

@@ -5,6 +5,7 @@ import type { Alarms } from '../base/runtime/alarms.js';
 import { NONCE_BYTES } from '../base/wire/layout.js';
 import type { Hello } from '../base/wire/messages.js';
 import type { Peers } from '../dht/bootstrap/peers.js';
+import type { GroupTerms } from '../dht/claim/pledges/terms.js';
 import type { Handoff } from '../dht/holder/handoff.js';
 import type { GroupSize } from '../dht/liveness/group-size.js';
 import type { ResolvedOptions } from '../dht/options.js';
@@ -24,6 +25,7 @@ import type { SessionPool } from '../net/session/session-pool.js';
 export type InboundDeps = ReceiveDeps & {
   readonly options: ResolvedOptions;
   readonly reports: Reports;
+  readonly groupTerms: GroupTerms | undefined;
   readonly extensions: Extensions;
   readonly alarms: Alarms;
   readonly peerKeys: PeerKeyCache;
@@ -64,6 +66,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
       arbiter: options.arbiterText,
       replicas: options.replicas === options.k ? undefined : options.replicas,
       quorum: options.quorum,
+      maxLeaseMs: options.maxLeaseMs,
       isForming: () => deps.groupSize.isForming,
       greeting: (isForTwin) => extensions.greeting(isForTwin),
       onAdmitted: (hello) => onAdmitted(hello, deps),
@@ -94,7 +97,10 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
 }
 
 /** Learns what the peer says of the group, and warns if its options differ. Peers that cannot be dialled hold nothing, and may. */
-function onAdmitted(hello: Hello, { options, reports, groupSize, bootstrap, pool }: InboundDeps): void {
+function onAdmitted(
+  hello: Hello,
+  { options, reports, groupSize, groupTerms, bootstrap, pool }: InboundDeps,
+): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
   // Only a peer that has dialled our contact expects our id. A seed's address may differ from the advertised one.
   if (hello.expectedId !== undefined) {
@@ -103,7 +109,8 @@ function onAdmitted(hello: Hello, { options, reports, groupSize, bootstrap, pool
   }
   if (peer.contact.transport === undefined) return;
   if (!hello.isForming) groupSize.onFormedPeer();
-  if (hello.quorum !== options.quorum) reports.warnOfOtherQuorum(peer, options.quorum, hello.quorum);
+  if (groupTerms !== undefined) groupTerms.onHello(hello);
+  else if (hello.quorum !== options.quorum) reports.warnOfOtherQuorum(peer, options.quorum, hello.quorum);
   if (arbiter !== undefined && areDifferentArbiters(options.arbiterText, arbiter))
     reports.warnOfOtherArbiter(peer, options.arbiterText, arbiter);
   if (replicas !== options.replicas) reports.warnOfOtherReplicas(peer, options.replicas, replicas);

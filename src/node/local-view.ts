@@ -10,6 +10,7 @@ export function localViewOfEngine(engine: Engine): LocalView {
   return {
     reports: engine.reports,
     alarms: engine.alarms,
+    maxLeaseMs: options.maxLeaseMs,
     knownContact: (id) => contacts.bestKnown(id)?.contact,
     isHolder: (id) =>
       engine.handoff !== undefined &&

@@ -1,6 +1,8 @@
 // The parts that only a listening node has: it holds replicas, serves watchers and relays for others. A web page seldom
 // listens, so it loads this file only if it does (`serving.browser.ts`).
 
+import { Ledger, type LedgerDeps } from '../dht/claim/pledges/ledger.js';
+import type { GroupTerms } from '../dht/claim/pledges/terms.js';
 import { Handoff, type HandoffDeps } from '../dht/holder/handoff.js';
 import { Holder, type HolderDeps } from '../dht/holder/holder.js';
 import { RelayService, type RelayServiceDeps } from '../dht/relay-service/relay-service.js';
@@ -13,10 +15,17 @@ export interface ServingParts {
   handoff: Handoff;
   relayService: RelayService;
   watchers: Watchers;
+  /** Only with the option `maxLeaseMs`. */
+  ledger: Ledger | undefined;
   answerFindNode: ReceiveDeps['answerFindNode'];
 }
 
-type AllDeps = HolderDeps & HandoffDeps & RelayServiceDeps & WatchersDeps & FindNodeDeps;
+type AllDeps = HolderDeps &
+  HandoffDeps &
+  RelayServiceDeps &
+  WatchersDeps &
+  FindNodeDeps &
+  LedgerDeps & { readonly groupTerms: GroupTerms | undefined };
 
 /** Adds the parts to the engine. They read each other from it, so a constructor may use only earlier ones. */
 export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
@@ -25,5 +34,6 @@ export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<
   engine.handoff = new Handoff(engine);
   engine.relayService = new RelayService(engine);
   engine.watchers = new Watchers(engine);
+  engine.ledger = engine.groupTerms && new Ledger(engine, engine.groupTerms);
   engine.answerFindNode = (request, session) => answerFindNode(request, session, engine);
 }

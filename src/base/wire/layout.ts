@@ -31,11 +31,12 @@ export const HelloPart = {
   replicas: 7,
   quorum: 8,
   forming: 9,
+  maxLease: 10,
 } as const;
 
 /** The optional parts of PING, and of PONG. */
-export const PingPart = { digests: 1, question: 2, poll: 3, suspect: 4, probe: 5 } as const;
-export const PongPart = { confirmed: 1, confirmation: 2, notices: 3, heardMs: 4 } as const;
+export const PingPart = { digests: 1, question: 2, poll: 3, suspect: 4, probe: 5, book: 6 } as const;
+export const PongPart = { confirmed: 1, confirmation: 2, notices: 3, heardMs: 4, pledged: 5 } as const;
 
 /** The optional parts of FIND-NODE, and of NODES. */
 export const FindNodePart = {

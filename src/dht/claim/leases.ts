@@ -15,38 +15,41 @@
 // Only the lease of actors gets a second chance, and only if it has expired because this process was paused. It is then
 // suspended while the host asks all nodes (`resumption.ts`).
 //
-// The monotonic clock stands still while a machine sleeps. So a lease also ends if the wall clock jumps ahead by its length.
-// A large step of that clock then costs the claims too, which is safe.
+// A sleep of the machine counts as elapsed time (`elapsed-clock.ts`).
+//
+// With `maxLeaseMs`, a lease also needs pledges (`pledges/rules.ts`). Their requests then take the place of the PINGs.
 
 import type { Reporter } from '../../base/conditions.js';
 import { DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import { wallClock } from '../../base/runtime/wall-clock.js';
 import { processOf } from '../../base/wire/addresses.js';
+import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
 import type { LossCause } from './losses.js';
+import { Book, type BookDeps } from './pledges/book.js';
+import { CLOCK_RATIO } from './pledges/rules.js';
 import { Resumption, type ResumptionDeps, resumableUntil } from './resumption.js';
 import { Witnesses, type WitnessesDeps } from './witnesses.js';
 
-export type LeasesDeps = ResumptionDeps & WitnessesDeps & { readonly reports: Reporter };
-
-export interface LeaseTerms {
-  /** How long a claim lasts while this node is cut off. */
-  readonly leaseMs: number;
-  /** Whether the lease may be resumed after a pause. */
-  readonly isResumable: boolean;
-}
+export type LeasesDeps = ResumptionDeps & WitnessesDeps & BookDeps & { readonly reports: Reporter };
 
 export interface LeasedClaims {
   /** Ends the claims with these terms that were won at or before `cutoff`. Returns when the oldest remaining one was won. */
   endExpired(terms: LeaseTerms, cutoff: number, cause: LossCause): number;
   /** Ends the claims with these terms whose contacts the holders may not have stored yet. */
   endUnfinished(terms: LeaseTerms): void;
+  end(id: ContactId, cause: LossCause): void;
 }
 
 /** All claims with the same terms. */
 interface LeaseGroup extends LeaseTerms {
   witnesses: Witnesses;
+  readonly book: Book | undefined;
+  /** When the book was last sent for renewal. */
+  renewedAt: number;
+  /** The sleeps of the machine that may have fallen into the running lease. */
+  sleeps: readonly { readonly at: number; readonly ms: number }[];
   count: number;
   /** None of these claims was won before this time. */
   earliestWonAt: number;
@@ -59,7 +62,7 @@ interface LeaseGroup extends LeaseTerms {
 }
 
 /** The owner gives up after this fraction of a lease. The margin allows for late timers and clock drift. */
-const GIVE_UP_FRACTION = 0.9;
+const GIVE_UP_FRACTION = CLOCK_RATIO;
 /** After this fraction of a lease, the owner renews it by pinging just enough of its closest nodes. */
 const RENEW_FRACTION = 0.25;
 /** If a renewal has not succeeded within this fraction of a lease, the owner pings all its closest nodes. */
@@ -72,20 +75,19 @@ const SHORT_GRACE_FRACTION = 0.1;
 const LAST_MOMENT_FRACTION = 0.99;
 /** The longest pause before a failed renewal is retried. */
 const MAX_RETRY_PAUSE_MS = 30_000;
+/** A time that was converted between the two clocks may be off by less than this. */
+const ROUNDING_MS = 0.01;
 const NEVER = Number.NEGATIVE_INFINITY;
-
-/** A map key that is the same for equal terms. It is a number, because each call of an actor needs it. */
-export function keyOfTerms({ leaseMs, isResumable }: LeaseTerms): number {
-  return isResumable ? -leaseMs : leaseMs;
-}
 
 export class Leases {
   readonly #deps: LeasesDeps;
   readonly #claims: LeasedClaims;
   // Has at most one entry for each owned id.
   readonly #groups = new LazyMap<number, LeaseGroup>();
-  /** The wall clock minus the monotonic one, at the last check. */
-  #clockOffsetMs = 0;
+  // The same keys. A book is needed from a claim's first ballot on, and is kept for the next claims.
+  readonly #books = new LazyMap<number, Book>();
+  /** The sum of all sleeps, at the last check. */
+  #sleptMs = 0;
   #alarm: Alarm | undefined;
   #nextCheckAt = Number.POSITIVE_INFINITY;
   #nextExpiryAt = Number.POSITIVE_INFINITY;
@@ -93,6 +95,27 @@ export class Leases {
   constructor(deps: LeasesDeps, claims: LeasedClaims) {
     this.#deps = deps;
     this.#claims = claims;
+  }
+
+  /** The book for claims with these terms. `undefined` without the option `maxLeaseMs`. */
+  bookOf(terms: LeaseTerms): Book | undefined {
+    if (this.#deps.groupTerms === undefined) return undefined;
+    const key = keyOfTerms(terms);
+    if (!this.#books.has(key)) {
+      const book = new Book(this.#deps, terms);
+      book.onReceipt = () => this.#groups.get(key)?.resumption && this.renewOrExpire();
+      this.#books.set(key, book);
+    }
+    return this.#books.get(key);
+  }
+
+  /** Must not be called while a claim is running, which may be about to use an empty book. */
+  dropEmptyBooks(): void {
+    for (const [key, book] of this.#books) if (book.isEmpty) this.#books.delete(key);
+  }
+
+  close(): void {
+    for (const book of this.#books.values()) book.end();
   }
 
   /** Starts renewing the lease of a claim that was won at `wonAt`. */
@@ -111,6 +134,9 @@ export class Leases {
     this.#groups.set(keyOfTerms(terms), {
       ...terms,
       witnesses,
+      book: this.bookOf(terms),
+      renewedAt: NEVER,
+      sleeps: [],
       count: 1,
       earliestWonAt: wonAt,
       graceUntil: NEVER,
@@ -140,13 +166,14 @@ export class Leases {
   renewOrExpire(): void {
     this.#alarm?.cancel();
     this.#nextExpiryAt = Number.POSITIVE_INFINITY;
-    this.#expireIfMachineSlept();
+    this.#noteSleep();
     if (this.#groups.size === 0) return;
     const now = this.#deps.options.runtime.now();
     this.#updateWitnesses();
     let nextCheckAt = Number.POSITIVE_INFINITY;
     for (const group of this.#groups.values()) {
       const { leaseMs, isResumable } = group;
+      group.book?.advance();
       this.#notePause(group, now);
       if (group.resumption !== undefined) this.#settleSuspension(group, group.resumption, now);
       else if (isResumable) this.#suspendIfPaused(group, now);
@@ -165,14 +192,13 @@ export class Leases {
 
   /** Checks the leases now if their timer is overdue, as it is after the process was paused. */
   renewOrExpireIfDue(): void {
-    if (this.#deps.options.runtime.now() > this.#nextCheckAt) this.renewOrExpire();
-    else this.#expireIfMachineSlept();
+    if (this.#noteSleep() || this.#deps.options.runtime.now() > this.#nextCheckAt) this.renewOrExpire();
   }
 
   /** Must be called before `Liveness` records a response, which would hide that a lease has expired. */
   beforeResponse(): void {
-    const hasLeases = this.#groups.size > 0;
-    if (hasLeases && this.#deps.options.runtime.now() >= this.#nextExpiryAt) this.renewOrExpire();
+    if (this.#groups.size === 0) return;
+    if (this.#noteSleep() || this.#deps.options.runtime.now() >= this.#nextExpiryAt) this.renewOrExpire();
   }
 
   /**
@@ -185,29 +211,54 @@ export class Leases {
     for (const witnesses of new Set(groups.map((group) => group.witnesses))) witnesses.update();
   }
 
-  #expireIfMachineSlept(): void {
-    const { runtime } = this.#deps.options;
-    const offsetMs = wallClock(runtime) - runtime.now();
-    const jumpMs = offsetMs - this.#clockOffsetMs;
-    this.#clockOffsetMs = offsetMs;
+  /** Charges a sleep to the running leases. Returns whether there was one since the last call. */
+  #noteSleep(): boolean {
+    const { elapsed, options } = this.#deps;
+    elapsed.now();
+    const ms = elapsed.sleptMs - this.#sleptMs;
+    if (ms === 0) return false;
+    this.#sleptMs = elapsed.sleptMs;
+    // It is not known when the sleep began, so only a renewal from now on is free of it.
+    const at = options.runtime.now();
     for (const group of this.#groups.values())
-      if (jumpMs > GIVE_UP_FRACTION * group.leaseMs)
-        this.#claims.endExpired(group, Number.POSITIVE_INFINITY, 'slept');
+      group.sleeps = [...group.sleeps.filter((sleep) => sleep.at >= this.#witnessedAt(group)), { at, ms }];
+    return true;
   }
 
   /** A lease runs from its last renewal or from when the claim was won, whichever is later. */
-  #leaseStartOf(group: LeaseGroup): number {
+  #witnessedAt(group: LeaseGroup): number {
     return Math.max(group.witnesses.reachedAt, group.earliestWonAt);
+  }
+
+  #sleptMsOf(group: LeaseGroup): number {
+    return sleptMsSince(this.#witnessedAt(group), group);
+  }
+
+  /** Sleeps move it into the past. */
+  #leaseStartOf(group: LeaseGroup): number {
+    const pledgedAt = (group.book?.start ?? Number.POSITIVE_INFINITY) - this.#sleptMs;
+    return Math.min(this.#witnessedAt(group) - this.#sleptMsOf(group), pledgedAt);
   }
 
   #expiryOf(group: LeaseGroup): number {
     return this.#leaseStartOf(group) + GIVE_UP_FRACTION * group.leaseMs;
   }
 
-  /** Keeps the claims that are still within their first lease. */
-  #endExpiredClaims(group: LeaseGroup, now: number): void {
-    const cause = group.pausedAt >= this.#leaseStartOf(group) ? 'paused' : group.witnesses.whyNotReached;
-    group.earliestWonAt = this.#claims.endExpired(group, now - GIVE_UP_FRACTION * group.leaseMs, cause);
+  /** Keeps the claims that are still within their first lease, or that a quorum still pledges. */
+  #endExpiredClaims(group: LeaseGroup, now: number, isInDoubt = false): void {
+    const sleptMs = this.#sleptMsOf(group);
+    const cause =
+      sleptMs >= RENEW_FRACTION * group.leaseMs
+        ? 'slept'
+        : group.pausedAt >= this.#leaseStartOf(group)
+          ? 'paused'
+          : undefined;
+    const lastsMs = GIVE_UP_FRACTION * group.leaseMs;
+    if (isInDoubt || this.#witnessedAt(group) - sleptMs + lastsMs <= now) {
+      const cutoff = Math.max(now + sleptMs - lastsMs, group.earliestWonAt);
+      group.earliestWonAt = this.#claims.endExpired(group, cutoff, cause ?? group.witnesses.whyNotReached);
+    }
+    group.book?.expire(now + this.#sleptMs + ROUNDING_MS, (id) => this.#claims.end(id, cause ?? 'noPledges'));
   }
 
   #notePause(group: LeaseGroup, now: number): void {
@@ -257,23 +308,33 @@ export class Leases {
   /** The responses that resume a lease have renewed it like any others, so it still expires if they are fewer than `quorum`. */
   #settleSuspension(group: LeaseGroup, resumption: Resumption, now: number): void {
     const verdict = resumption.verdictAt(now);
-    if (verdict === 'open') return;
+    const awaitsPledges = verdict === 'resumed' && group.book !== undefined && this.#expiryOf(group) <= now;
+    if (verdict === 'open' || awaitsPledges) return;
     group.resumption = undefined;
-    if (verdict === 'lost') this.#endExpiredClaims(group, now);
+    if (verdict === 'lost') this.#endExpiredClaims(group, now, true);
     resumption.end();
   }
 
   /** Pings the closest nodes if it is time to renew these leases. Returns when the next PINGs are due. */
   #pingIfDue(group: LeaseGroup, now: number): number {
-    const { leaseMs, witnesses } = group;
+    const { leaseMs, witnesses, book } = group;
     const leaseStart = this.#leaseStartOf(group);
+    const sentAt = book === undefined ? witnesses.pingedAt : group.renewedAt;
+    // Like the start of the lease, the last PINGs are older by the time that the machine has slept since.
+    const pingedAt = sentAt - sleptMsSince(sentAt + ROUNDING_MS, group);
     // Successful PINGs move `leaseStart` up to when they were sent. So if we have pinged since `leaseStart`,
     // those PINGs have not succeeded yet, and the next ones are a retry.
-    const isRetry = witnesses.pingedAt > leaseStart;
+    const isRetry = pingedAt > leaseStart + ROUNDING_MS;
     const retryMs = Math.min(RETRY_FRACTION * leaseMs, MAX_RETRY_PAUSE_MS);
-    const dueAt = isRetry ? witnesses.pingedAt + retryMs : leaseStart + RENEW_FRACTION * leaseMs;
+    const dueAt = isRetry ? pingedAt + retryMs : leaseStart + RENEW_FRACTION * leaseMs;
     if (dueAt > now) return dueAt;
-    witnesses.ping(isRetry ? 'all' : 'enough', now);
+    group.renewedAt = now;
+    book?.renew(isRetry ? 'all' : 'enough');
+    witnesses.ping(isRetry ? 'all' : book ? 'relays' : 'enough', now);
     return now + retryMs;
   }
+}
+
+function sleptMsSince(time: number, { sleeps }: LeaseGroup): number {
+  return sleeps.reduce((sum, { at, ms }) => (at >= time ? sum + ms : sum), 0);
 }

@@ -80,10 +80,10 @@ export class Witnesses {
   }
 
   /** `enough` means the nodes that a renewal needs, plus a spare. The most recently reached have open sessions. */
-  ping(which: 'enough' | 'all', now: number): void {
+  ping(which: 'relays' | 'enough' | 'all', now: number): void {
     const { registrar, quorum, routing, options } = this.#deps;
     const { relays } = registrar;
-    const nodes = which === 'all' ? this.#nodes : this.#nodes.slice(0, this.#needed + 1);
+    const nodes = this.#nodes.slice(0, { relays: 0, enough: this.#needed + 1, all: undefined }[which]);
     this.pingedAt = now;
     routing.verifyWaitingNodes();
     for (const node of [...nodes, ...relays]) void quorum.ping(node);

@@ -86,14 +86,14 @@ export class Receiver {
     if (id <= session.lastRequestId)
       return this.#refuse(session, id, new Refusal('BAD_REQUEST_ID', `${id} after ${session.lastRequestId}`));
     session.lastRequestId = id;
-    const isWrite = type === 'findNode' && isAnnouncing(request);
+    const isWrite = type === 'findNode' ? isAnnouncing(request) : request.book !== undefined;
     if (isWrite && !session.isProved)
       return this.#refuse(session, id, new Refusal('PROOF_REQUIRED', 'an announce before PROOF'));
     // An unproved peer needs no rate limit: its session ends after a few frames.
     const throttle = session.isProved ? deps.rateLimiter.throttle(request, session) : undefined;
     if (throttle !== undefined) return void this.#answerLater(session, id, throttle, undefined);
     if (session.isGuest && (isWrite || !session.isReader)) {
-      if (type === 'ping' && extra !== undefined)
+      if (type === 'ping' && extra !== undefined && !isWrite)
         return this.#answer(session, id, { type: 'pong', requestId: id }, extra);
       const detail = session.isReader ? 'a reader cannot register' : 'a guest may only ask extensions';
       return this.#refuse(session, id, new Refusal('GUEST', detail));

@@ -30,9 +30,10 @@ export interface HandshakeContext {
   readonly seenNonces: SeenNonces;
   /** The description of the node's arbiter that HELLO carries. */
   readonly arbiter?: string | undefined;
-  /** The options `replicas` and `quorum`, as HELLO carries them. */
+  /** The options `replicas`, `quorum` and `maxLeaseMs`, as HELLO carries them. */
   readonly replicas?: number | undefined;
   readonly quorum?: number | undefined;
+  readonly maxLeaseMs?: number | undefined;
   readonly isForming?: () => boolean;
   /** The parts that extensions add to HELLO. */
   readonly greeting?: (isForTwin: boolean) => readonly Part[] | undefined;
@@ -115,6 +116,7 @@ export class Handshake {
       arbiter,
       replicas,
       quorum,
+      maxLeaseMs: this.#context.maxLeaseMs,
       isForming: this.#context.isForming?.(),
       isVisit,
       extra,

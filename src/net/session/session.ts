@@ -133,6 +133,8 @@ export class Session implements RequestChannel {
   reachedAt: readonly TransportInfo[] = [];
   /** Whether the peer has proved the key of its id. A peer without a key can claim any id. */
   hasProvedKey = false;
+  /** Whether the peer's claims wait for pledges. */
+  usesPledges = false;
   /** Whether the peer ended the session because its node is closing. */
   isGoodbye = false;
   /** Whether the peer has shown that it accepts us, by a response or by a request of its own. */
@@ -262,8 +264,9 @@ export class Session implements RequestChannel {
 
   /** Whether the message may be sent before the handshake ends, which saves a round trip. */
   #maySendEarly(message: Message, frame: Uint8Array): boolean {
-    // Extension data goes only to proved peers.
-    if (this.#isStrict || (message.type === 'ping' && message.extra !== undefined)) return false;
+    // Extension data and books go only to proved peers.
+    if (this.#isStrict || (message.type === 'ping' && (message.extra ?? message.book) !== undefined))
+      return false;
     if (!this.isDialled) return true;
     // The peer accepts an announce only after our PROOF.
     if (message.type === 'findNode' && isAnnouncing(message) && this.#handshake?.announcesProof) return false;
@@ -458,6 +461,7 @@ export class Session implements RequestChannel {
     const proof = handshake.makeProof();
     if (proof !== undefined) this.#transmit(proof);
     this.peer = hello.contact;
+    this.usesPledges = hello.maxLeaseMs !== undefined;
     if (!handshake.awaitsProof) this.#onKnown(handshake);
   }
 

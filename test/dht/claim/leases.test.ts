@@ -1,3 +1,4 @@
+import { ElapsedClock } from '../../../src/base/runtime/elapsed-clock.js';
 import { expect } from 'chai';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { Leases, type LeasesDeps } from '../../../src/dht/claim/leases.js';
@@ -10,6 +11,7 @@ describe('Leases', () => {
     const runtime = new VirtualRuntime();
     const cutOff = {
       options: { runtime, k: 20 },
+      elapsed: new ElapsedClock(runtime),
       alarms: new Alarms(runtime),
       self: { contact: encodedNodeOf('own') },
       routing: { verifyWaitingNodes() {}, closest: () => ['a', 'b', 'c'].map((name) => encodedNodeOf(name)) },
@@ -23,7 +25,7 @@ describe('Leases', () => {
       endedAfterMs.push(runtime.now() - slowAt);
       return quickAt;
     };
-    const leases = new Leases(cutOff as unknown as LeasesDeps, { endExpired, endUnfinished() {} });
+    const leases = new Leases(cutOff as unknown as LeasesDeps, { endExpired, endUnfinished() {}, end() {} });
     const terms = { leaseMs: 5_000, isResumable: false };
     await runtime.advance(4_000);
     leases.add(terms, quickAt);

@@ -3,7 +3,16 @@
 import { Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Digest, Ping, Poll, Pong, Question, WatchNotices } from '../../../base/wire/messages.js';
+import type {
+  BookChanges,
+  Digest,
+  Ping,
+  Pledged,
+  Poll,
+  Pong,
+  Question,
+  WatchNotices,
+} from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
 /** What a host says about an id. */
@@ -32,14 +41,20 @@ export interface PingDeps {
   readonly pool: { now(): number; msSinceFrameOf(node: EncodedContact): number | undefined };
   readonly indirectProbes: { probe(suspect: EncodedContact): Promise<void> | undefined };
   readonly claims: { readonly ownerships: { onPinged(id: ContactId): void } };
+  readonly groupTerms?: object | undefined;
+  readonly ledger?: { apply(changes: BookChanges, from: ContactId): Pledged } | undefined;
   readonly watchers: undefined | { poll(poll: Poll, watcher: Session): Promise<WatchNotices> };
 }
 
 export function answerPing(
-  { requestId, id, digests, question, poll, suspect, probe }: Ping,
+  { requestId, id, digests, question, poll, suspect, probe, book }: Ping,
   asker: Session,
-  { self, registrar, relayService, watchers, pool, indirectProbes, claims }: PingDeps,
+  { self, registrar, relayService, watchers, pool, indirectProbes, claims, groupTerms, ledger }: PingDeps,
 ): Pong | Refusal | Promise<Pong> {
+  // A response without `pledged` would count as a pledge, which is right only for a node that has no `maxLeaseMs`.
+  if (book && groupTerms && !ledger) return new Refusal('RATE_LIMITED', 'this node does not listen yet');
+  if (book !== undefined)
+    return { type: 'pong', requestId, pledged: ledger?.apply(book, (asker.peer as EncodedContact).id) };
   if (digests !== undefined)
     return { type: 'pong', requestId, confirmed: digests.map((digest) => registrar.confirmsDigest(digest)) };
   if (poll !== undefined && watchers !== undefined)
