@@ -153,9 +153,24 @@ tests:
             exp_annotations:
               summary: Calls queue up at host-1. Check its load, and how long activate takes.
 
-  - name: any warning alerts if it lasts
+  - name: a host without room for pledges alerts
     interval: 1m
     input_series:
+      - series: disgover_conditions{job="disgover", instance="host-1", condition="pledgesFull", code="ERR_TOO_MANY_CONTACTS"}
+        values: _ 1x9
+    alert_rule_test:
+      - alertname: DisgoverActorsStuck
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover, instance: host-1, condition: pledgesFull }
+            exp_annotations:
+              summary: Some actors cannot start, because host-1 reports pledgesFull. See its log.
+
+  - name: any warning alerts if it lasts, but a young host does not
+    interval: 1m
+    input_series:
+      - series: disgover_conditions{job="disgover", instance="host-2", condition="young", code="ERR_NOT_READY"}
+        values: 1x9
       - series: disgover_conditions{job="disgover", instance="host-1", condition="quorumTooSmall", code="ERR_QUORUM_TOO_SMALL"}
         values: _ 1x9
     alert_rule_test:

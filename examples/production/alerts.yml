@@ -53,7 +53,7 @@ groups:
           summary: '{{ $labels.instance }} keeps restarting. See the end of its previous log.'
 
       - alert: DisgoverActorsStuck
-        expr: sum by (job, instance, condition) (disgover_conditions{condition=~"claimUndecided|deactivateHanging|storeFull"}) > 0
+        expr: sum by (job, instance, condition) (disgover_conditions{condition=~"claimUndecided|deactivateHanging|storeFull|pledgesFull"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -74,9 +74,9 @@ groups:
         annotations:
           summary: 'Calls queue up at {{ $labels.instance }}. Check its load, and how long activate takes.'
 
-      # This covers all other warnings, such as a seed that is down or a quorum that is too small.
+      # This covers all other warnings, such as a seed that is down or a quorum that is too small. Every new host is young.
       - alert: DisgoverWarningPersists
-        expr: disgover_conditions > 0
+        expr: disgover_conditions{condition!="young"} > 0
         for: 5m
         labels: { severity: warning }
         annotations:

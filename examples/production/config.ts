@@ -17,6 +17,7 @@ export function readConfig(env: NodeJS.ProcessEnv) {
 
   const ip = required('HOST_IP');
   const port = integer('PORT', 8080);
+  const leaseMs = integer('LEASE_MS', 10_000);
   return {
     ip,
     port,
@@ -29,7 +30,9 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     // Five hosts with a quorum of four survive one failure, and leave room for two more hosts in a deploy.
     hosts: integer('HOSTS', 5),
     quorum: integer('QUORUM', 4),
-    leaseMs: integer('LEASE_MS', 10_000),
+    leaseMs,
+    // With the quorum, this rules out two owners. 0 turns it off, so that a host for development need not wait.
+    maxLeaseMs: integer('MAX_LEASE_MS', leaseMs),
     trustProxy: isInSubnets(env.TRUSTED_PROXIES?.match(/[^\s,]+/g) ?? []),
     shutdownDelayMs: integer('SHUTDOWN_DELAY_MS', 5_000),
     logLevel: env.LOG_LEVEL || 'info',

@@ -11,7 +11,7 @@ import { addGauges, nodeMetrics } from './metrics.js';
 const JOB = 'report';
 
 export async function startHost(config: Config, logger: Logger, nodeOptions: DisgoverOptions) {
-  const { group, seeds, quorum, leaseMs, url, trustProxy } = config;
+  const { group, seeds, quorum, leaseMs, maxLeaseMs, url, trustProxy } = config;
   const registry = new Registry();
   // There is no `identity`: each process gets a new key, so that old and new ones can overlap in a deploy.
   const node = await Disgover.start({
@@ -20,6 +20,7 @@ export async function startHost(config: Config, logger: Logger, nodeOptions: Dis
     seeds,
     expect: config.hosts,
     quorum,
+    ...(maxLeaseMs > 0 && { maxLeaseMs }),
     logger,
     metrics: nodeMetrics(registry),
     ...nodeOptions,
@@ -48,12 +49,14 @@ export async function startHost(config: Config, logger: Logger, nodeOptions: Dis
   });
 
   addGauges(registry, node, rooms, () => isJobRunning);
-  const lacksQuorum = () => node.snapshot().warnings.some(({ condition }) => condition === 'belowQuorum');
+  // A young node does not count for new claims yet, so a deploy must not stop the next host.
+  const mustWait = () =>
+    node.snapshot().warnings.some(({ condition }) => condition === 'belowQuorum' || condition === 'young');
   return {
     node,
     rooms,
     registry,
-    isReady: () => !draining.signal.aborted && node.state === 'joined' && !lacksQuorum(),
+    isReady: () => !draining.signal.aborted && node.state === 'joined' && !mustWait(),
     /** Leaves the actors and the job to other hosts. Requests are forwarded until the node closes. */
     async drain(): Promise<void> {
       draining.abort();

@@ -42,11 +42,11 @@ export function actors<Actor, Data extends object = object>(
   options: ActorsOptions<Actor, Data>,
 ): Actors<Actor, Data> {
   if (typeof node?.claim !== 'function') throw badValue('actors: the first argument', 'a started node', node);
-  const settings = settingsOf(options, newHostKey(node.runtime));
+  const view = localViewOf(node);
+  const settings = settingsOf(options, newHostKey(node.runtime), view.maxLeaseMs);
   const inUse = prefixes.get(node) ?? new Set();
   checkPrefix(settings, inUse);
   checkUrl(settings, node);
-  const view = localViewOf(node);
   const reports = new Reports(view.reports, settings.prefix);
   if (settings.tlsMistake) reports.onTlsMistake(settings.tlsMistake);
   const otherHosts = new OtherHosts(node, settings, reports);

@@ -23,11 +23,17 @@ const OVERLOAD_FRACTION = 0.15;
 export type Settings = ReturnType<typeof settingsOf>;
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
-export function settingsOf<Actor>(options: ActorsOptions<Actor>, key: string) {
+export function settingsOf<Actor>(
+  options: ActorsOptions<Actor>,
+  key: string,
+  maxLeaseMs: number | undefined,
+) {
   checkOptionNames('actors', options, NAMES);
   const { prefix, url, activate, deactivate, data = {}, tls = {}, trustProxy = true } = options;
-  const { idleMs = 60_000, leaseMs = limits.claimDeadMs, graceMs = 10_000 } = options;
-  const { timeoutMs = leaseMs + TIMEOUT_BEYOND_LEASE_MS, maxWaiting = 10_000, maxActors = 100_000 } = options;
+  const { idleMs = 60_000, leaseMs = maxLeaseMs ?? limits.claimDeadMs, graceMs = 10_000 } = options;
+  // In a group that has just started, a claim waits for maxLeaseMs, however short its own lease is.
+  const { timeoutMs = (maxLeaseMs ?? leaseMs) + TIMEOUT_BEYOND_LEASE_MS } = options;
+  const { maxWaiting = 10_000, maxActors = 100_000 } = options;
   if (typeof prefix !== 'string' || prefix === '')
     throw badValue('actors: prefix', 'a string such as "room/"', prefix);
   if (typeof activate !== 'function') throw badValue('actors: activate', 'a function', activate);
@@ -39,6 +45,8 @@ export function settingsOf<Actor>(options: ActorsOptions<Actor>, key: string) {
     throw badValue('actors: trustProxy', 'a boolean or a function', trustProxy);
   if (idleMs !== Number.POSITIVE_INFINITY) checkDuration('idleMs', idleMs);
   checkLease(leaseMs);
+  if (maxLeaseMs !== undefined && leaseMs > maxLeaseMs)
+    throw badValue('actors: leaseMs', `at most the node's maxLeaseMs of ${maxLeaseMs}`, leaseMs);
   checkDuration('timeoutMs', timeoutMs);
   checkDuration('graceMs', graceMs, 0);
   checkInteger('maxWaiting', maxWaiting, 1, Number.MAX_SAFE_INTEGER);

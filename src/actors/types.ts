@@ -26,9 +26,12 @@ export interface ActorsOptions<Actor, Data extends object = object> {
   deactivate?(actor: Actor, context: { readonly name: string; readonly reason: StopReason }): unknown;
   /** An actor stops after this time without a running call or an open socket. Default 60000. `Infinity`: never. */
   readonly idleMs?: number | undefined;
-  /** How long a host may be unresponsive before it stops its actors and others start them. Default 5000. */
+  /**
+   * How long a host may be unresponsive before it stops its actors and others start them. The node's `maxLeaseMs` is both
+   * the default and the limit. Without that option, the default is 5000.
+   */
   readonly leaseMs?: number | undefined;
-  /** How long a call may wait for its actor. Default: 15000 more than `leaseMs`. */
+  /** How long a call may wait for its actor. Default: 15000 more than the node's `maxLeaseMs`, or else than `leaseMs`. */
   readonly timeoutMs?: number | undefined;
   /** How long a stop lets running calls go on before it closes their connections. Default 10000. */
   readonly graceMs?: number | undefined;

@@ -1,10 +1,11 @@
 // Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
+import { localViewOf } from '../base/local-view.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
 import { isLiving } from '../cluster/members/state.js';
 import { whyOutside } from '../cluster/twins/twins.js';
-import { DisgoverError, type Runtime } from '../index.js';
+import { type Disgover, DisgoverError, type Runtime } from '../index.js';
 
 /** After this time without another member, the agent treats its own list as complete. */
 const ALONE_MS = 30_000;
@@ -67,6 +68,17 @@ function whyRefused({ cluster, rows, expectsNone }: ReadinessDeps): string | und
     ({ length }) => length >= needed,
   );
   return refusals && `its seeds or former members refuse this agent: ${refusals[0]?.message}`;
+}
+
+/**
+ * Why the node does not count for new claims yet, if it does not. This fails only the readiness probes, so that a deploy
+ * waits. DNS and all reads work meanwhile.
+ */
+export function whyYoung(node: Disgover): DisgoverError | undefined {
+  if (localViewOf(node).maxLeaseMs === undefined) return undefined;
+  if (!node.snapshot().warnings.some(({ condition }) => condition === 'young')) return undefined;
+  const detail = 'this agent counts for new claims once it has run for max_lease: stop no other until then';
+  return new DisgoverError('NOT_READY', detail);
 }
 
 /** The warning of an agent that reaches less than half of the members that have not left. */

@@ -92,9 +92,12 @@ export interface Routing {
 }
 
 export interface Health {
-  /** `ok`; `waiting` while the agent lacks the list of its cluster; `read-only` while it cannot store. */
+  /**
+   * `ok`; `waiting` while the agent lacks the list of its cluster; `read-only` while it cannot store; `young` while it does
+   * not count for new claims yet.
+   */
   readonly status: string;
-  /** The error that explains `waiting` or `read-only`. */
+  /** The error that explains a status other than `ok`. */
   readonly code?: string;
   readonly message?: string;
   /** Present while the agent reaches less than half of the members that it knows. */

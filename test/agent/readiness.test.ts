@@ -10,6 +10,26 @@ async function outcomes(agent: Machine): Promise<unknown[]> {
   return [...new Set(answers.map(outcome))];
 }
 
+describe('an agent with max_lease', () => {
+  it('fails its readiness probes while it is young, but serves its list', () => {
+    const world = new AgentMachines(() => ({ quorum: 2, maxLeaseMs: 10_000 }));
+    return world.runtime.run(async () => {
+      await world.add();
+      const agent = await world.add();
+      const probes = async () => {
+        const { status, json } = await agent.ask('GET', '/v1/health');
+        return [json.status, status, (await agent.ask('OPTIONS', '/v1/health')).status];
+      };
+      await world.runtime.sleep(8_000);
+      expect(await probes()).to.deep.equal(['young', 503, 503]);
+      expect(outcome(await agent.ask('GET', '/v1/health/service/web'))).to.equal(200);
+      await world.runtime.sleep(2_000);
+      expect(await probes()).to.deep.equal(['ok', 200, 200]);
+      for (const machine of world.machines) await machine.stop('close');
+    });
+  });
+});
+
 describe('an agent that reaches none of its seeds', () => {
   it(
     'accepts writes, and gives load balancers no list until it has joined',

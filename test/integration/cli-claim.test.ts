@@ -29,6 +29,25 @@ describe('disgover claim', () => {
     expect(await tryOnce()).to.include({ code: 0 });
   });
 
+  it('refuses a --max-lease that is shorter than --lease, or has no --quorum', async () => {
+    for (const flags of [
+      ['--max-lease', '1m', '--quorum', '1'],
+      ['--max-lease', '2m'],
+    ]) {
+      const { code, stderr } = await start('true', ...flags).ended;
+      expect(code).to.equal(64);
+      expect(stderr).to.include('--max-lease');
+    }
+  });
+
+  it('takes its default lease from --max-lease', async () => {
+    const terms = ['--quorum', '1', '--max-lease', '2s'];
+    const { address } = await startNodeQuickly('--no-cluster', ...terms);
+    const { code } = await run('claim', 'job', '--seed', address, ...terms, '--', 'sh', '-c', 'exit 3');
+    // A busy machine can lose so short a lease, but only after it has won.
+    expect(code).to.be.oneOf([3, 77]);
+  });
+
   it('passes on signals, and starts a waiting command only after its own has exited', async () => {
     const owner = start('trap "echo term" TERM; echo started; while :; do sleep 1; done');
     await owner.line(/started/);

@@ -79,6 +79,7 @@ describe('the processes of the production example', () => {
         .map(({ NODE_PORT }) => `tcp://127.0.0.1:${NODE_PORT}`)
         .join(),
       LEASE_MS: '120000', // outlasts the pauses of a busy machine
+      MAX_LEASE_MS: '0', // or each new host would be young for as long
       SHUTDOWN_DELAY_MS: '0',
       NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(REPORTS_STALLS)}`,
     });

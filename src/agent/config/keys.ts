@@ -300,6 +300,14 @@ export const keys = {
       'Claims win and last only while so many nodes respond. Give all nodes the same number, more than half of the largest size of the group.',
     example: '3',
   }),
+  max_lease: one(duration('2s', '20m'), {
+    flag: '--max-lease <duration>',
+    option: 'node.maxLeaseMs',
+    commands: 'all',
+    about:
+      'The longest lease of a claim. With a quorum, it rules out two owners of a name. Give all nodes the same value; a node counts for new claims only after it has run for this long.',
+    example: '"10s"',
+  }),
 
   'tls.cert_file': one(credentialPath, {
     flag: '--tls-cert <path>',

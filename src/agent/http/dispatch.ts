@@ -7,6 +7,7 @@ import { getPath, tryDecodeURIComponent } from 'hono/utils/url';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
 import type { AgentDeps } from '../deps.js';
+import { whyYoung } from '../readiness.js';
 import { failure, type Reply, reply } from './answer.js';
 import { Call } from './call.js';
 import type { Parameters } from './query.js';
@@ -66,8 +67,9 @@ export class Dispatcher {
 
   /** HAProxy checks with OPTIONS by default. That needs no token, so the answer has only the status of `/v1/health`. */
   #passesCheck(path: string): boolean {
-    const { state, whyNotReady, store } = this.#deps;
-    return path === '/v1/live' || (state === 'ready' && (whyNotReady() ?? store.error) === undefined);
+    const { cluster, state, whyNotReady, store } = this.#deps;
+    if (path === '/v1/live') return true;
+    return state === 'ready' && (whyNotReady() ?? store.error ?? whyYoung(cluster.node)) === undefined;
   }
 
   #failure(error: unknown): Reply {

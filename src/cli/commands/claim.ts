@@ -22,6 +22,7 @@ import type { ClientFlags } from '../requests/temporary-node.js';
 interface Flags extends ClientFlags {
   readonly data?: string;
   readonly lease?: number;
+  readonly maxLease?: number;
   readonly grace?: number;
   readonly wait: boolean;
 }
@@ -53,7 +54,11 @@ export function define(command: Command, context: Context): void {
     .addOption(seedFlag())
     .addOption(flag('--data <json>', "the contact's data: JSON or @FILE (default: hostname and pid)", String))
     .addOption(
-      flag('--lease <duration>', 'give the name up when cut off for this long (default: 5s)', parseLease),
+      flag(
+        '--lease <duration>',
+        'give the name up when cut off for this long (default: --max-lease, or 5s)',
+        parseLease,
+      ),
     )
     .addOption(
       flag(
@@ -67,7 +72,8 @@ export function define(command: Command, context: Context): void {
   addGroupFlags(command)
     .addHelpText('after', NOTES)
     .action(async (name: string, [program, ...args]: [string, ...string[]], options: Flags) => {
-      const { data, lease: leaseMs = limits.claimDeadMs, grace: graceMs = 0, wait, ...flags } = options;
+      const { data, lease, grace: graceMs = 0, wait, ...flags } = options;
+      const leaseMs = leaseOf(lease, flags.maxLease);
       const given = {
         id: idOf(name),
         data: data === undefined ? { hostname: hostname(), pid: process.pid } : await readJson(data),
@@ -98,6 +104,15 @@ export function define(command: Command, context: Context): void {
         if (exitCode !== 0) throw new JobFailed(exitCode);
       });
     });
+}
+
+function leaseOf(leaseMs: number | undefined, maxLeaseMs: number | undefined): number {
+  if (leaseMs === undefined) return maxLeaseMs ?? limits.claimDeadMs;
+  if (maxLeaseMs === undefined || leaseMs <= maxLeaseMs) return leaseMs;
+  throw new DisgoverError(
+    'BAD_OPTION',
+    `--lease must be at most the --max-lease of ${maxLeaseMs / 1_000}s, got ${leaseMs / 1_000}s`,
+  );
 }
 
 function parseLease(text: string): number {

@@ -119,10 +119,14 @@ function examination(
   control: ControlState,
   warnings: readonly Warning[],
 ): Examination {
-  // The report itself explains which seeds and sources fail, and why none accepts the node.
+  // The report itself explains which seeds and sources fail, and why none accepts the node. The agent's health
+  // says if it is young.
   const others = warnings.filter(
     ({ code, condition }) =>
-      code !== 'ERR_NO_NODES' && condition !== 'seedFailing' && condition !== 'sourceFailing',
+      code !== 'ERR_NO_NODES' &&
+      condition !== 'seedFailing' &&
+      condition !== 'sourceFailing' &&
+      condition !== 'young',
   );
   const inWords = others.map((warning) => ({ ...warning, message: inFlags(warning.message) }));
   return { ...translated(report), control, warnings: inWords };

@@ -344,6 +344,10 @@ describe('configure', () => {
     expect((await read(toml, { flags: { quorum: '2' } })).options.node).to.include({ quorum: 2 });
   });
 
+  it('refuses max_lease without a quorum', async () => {
+    await expectCode(read('listen = "127.0.0.1:0"\nmax_lease = "10s"'), 'ERR_BAD_OPTION');
+  });
+
   it('reads a file as its users save it', async () => {
     const toml = 'name = "Zürich"\nseeds = [\n  "tcp://127.0.0.1:1", # the first\n]\ntags = { zone = "ä" }\n';
     for (const [form, saved] of savedForms(toml)) {

@@ -35,6 +35,7 @@ const output = new Output({ isJson: false });
 /** Settings without which others are refused. */
 const prerequisites: Flags = {
   control: 'etcd://127.0.0.1:1',
+  quorum: '2',
   tags: ['zone=a', 'region=b'],
   'http.listen': '127.0.0.1:0',
   'http.cert_file': pem('server.crt'),
@@ -126,8 +127,9 @@ describe('the configuration key', () => {
         const value = Reflect.get(node, option.replace('node.', ''));
         expect(await optionsOfAgent({ [name]: sampleOf(name) })).to.have.deep.nested.property(option, value);
       });
-    if (commands !== undefined) itChanges('node', defineNode);
-    if (commands === 'all') itChanges('find', defineFind, 'AAAA', '--seed', '127.0.0.1:1');
+    const needed = name === 'max_lease' ? ['--quorum', '2'] : [];
+    if (commands !== undefined) itChanges('node', defineNode, ...needed);
+    if (commands === 'all') itChanges('find', defineFind, 'AAAA', '--seed', '127.0.0.1:1', ...needed);
   }
 
   for (const name of tlsKeys)

@@ -60,6 +60,7 @@ class Deployment {
     return runtime.run(whole, { maxMs: 120 * MINUTE });
   }
 
+  /** Resolves when the host is ready, as a deploy would wait. */
   async start(ip: string): Promise<void> {
     const { runtime, network } = this.nodes;
     this.targets.add(ip);
@@ -73,6 +74,7 @@ class Deployment {
       ...(this.#isOfPods && { seeds: [this.#podList()] }),
     });
     this.hosts.set(ip, host);
+    for (let i = 0; i < 600 && !host.isReady(); i++) await runtime.sleep(100);
   }
 
   async stop(ip: string): Promise<void> {
@@ -132,6 +134,31 @@ describe('the production example', () => {
       const { trustProxy } = readConfig({ ...ENV, TRUSTED_PROXIES: '10.0.1.0/24, fd00::/64' });
       expect(addresses.filter(trustProxy)).to.deep.equal(['10.0.1.9', 'fd00::9']);
       expect(addresses.filter(readConfig(ENV).trustProxy)).to.deep.equal([]);
+    });
+  });
+
+  it('is not ready until a new host counts for claims', () => {
+    const group = new Deployment('machines');
+    return group.run(async (ips) => {
+      const started = group.start('10.0.1.1');
+      await group.runtime.sleep(9_000);
+      expect(group.hosts.get('10.0.1.1')?.node.state).to.equal('joined');
+      expect(group.ready).to.have.length(ips.length);
+      await started;
+      expect(group.ready).to.have.length(ips.length + 1);
+    });
+  });
+
+  it('starts an actor without a wait on a single host for development', () => {
+    const env = { HOSTS: '1', QUORUM: '1', MAX_LEASE_MS: '0', SEEDS: seedOf(ENV.HOST_IP) };
+    const group = new Deployment('machines', env);
+    return group.run(async () => {
+      await group.stop(ENV.HOST_IP);
+      const started = group.start(ENV.HOST_IP);
+      await group.runtime.sleep(6_000);
+      const { rooms } = group.hosts.get(ENV.HOST_IP) as Host;
+      expect(await group.nodes.msOf(rooms.locate('lobby'))).to.be.below(1_000);
+      await started;
     });
   });
 

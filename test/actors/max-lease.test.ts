@@ -1,0 +1,43 @@
+import { expect } from 'chai';
+import { SimulatedGroup } from '../support/simulated-group.js';
+import { hostAt, ownerAt } from './with-hosts.js';
+
+const MAX_LEASE_MS = 40_000;
+
+const inNewGroup = (scenario: (nodes: SimulatedGroup) => Promise<void>) => () =>
+  new SimulatedGroup(1, { quorum: 2, maxLeaseMs: MAX_LEASE_MS }).run(async (nodes) => {
+    await nodes.startMany(3);
+    await scenario(nodes);
+  });
+
+describe('actors on a node with maxLeaseMs', () => {
+  it(
+    'have that lease by default',
+    inNewGroup(async (nodes) => {
+      const host = hostAt(nodes, 'node-1', []);
+      await ownerAt(host);
+      nodes.cutOff(['node-1']);
+      await nodes.runtime.sleep(MAX_LEASE_MS / 2);
+      expect(host.counters.active).to.equal(1);
+      await nodes.runtime.sleep(MAX_LEASE_MS / 2);
+      expect(host.counters.active).to.equal(0);
+    }),
+  );
+
+  it(
+    'refuse a longer lease before the first call',
+    inNewGroup(async (nodes) => {
+      expect(() => hostAt(nodes, 'node-1', [], { leaseMs: MAX_LEASE_MS + 1 }))
+        .to.throw()
+        .that.includes({ code: 'ERR_BAD_OPTION' });
+    }),
+  );
+
+  it(
+    'let a call wait for a young group, also if their lease is shorter',
+    inNewGroup(async (nodes) => {
+      expect(await ownerAt(hostAt(nodes, 'node-1', [], { leaseMs: 2_000 }))).to.equal('node-1');
+      expect(nodes.runtime.now()).to.be.at.least(MAX_LEASE_MS);
+    }),
+  );
+});
