@@ -17,6 +17,9 @@
 // find causes another find. So does a failed poll or a lost subscription, and a failed find is retried. If no
 // holder can send notices, the watch runs a find every FALLBACK_GAP_MS.
 //
+// A find that this process was paused in may have read a value that is long outdated. Readers do not get it, and
+// the find is repeated. The repeat always counts, so that a process that stalls all the time still gets values.
+//
 // When it does not hold: while finds fail, as on a node that is cut off, readers keep the last value and get
 // no error. If both holders miss an announce, the watch lags until one of them learns of it. A watch is not a
 // log: it skips values that are replaced before the next find, or before the reader asks for them.
@@ -25,6 +28,7 @@ import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
+import type { ElapsedClock } from '../../base/runtime/elapsed-clock.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
@@ -36,11 +40,12 @@ import { type AnsweredStep, reads } from '../lookup/reads.js';
 import { times } from '../times.js';
 import { fingerprintOf, NO_CONTACT } from './fingerprint.js';
 import { Listener } from './listener.js';
+import { PauseDetector } from './pause-detector.js';
 
 export type WatchesDeps = Pick<
   NodeDeps,
   'options' | 'alarms' | 'client' | 'contacts' | 'finder' | 'outOfReach' | 'reports'
->;
+> & { readonly elapsed: Pick<ElapsedClock, 'now'> };
 
 interface Watch {
   readonly id: ContactId;
@@ -49,6 +54,8 @@ interface Watch {
   readonly abortScope: AbortScope;
   value?: WatchedValue;
   isOwnRegistration?: boolean;
+  /** Whether the last result was dropped, because this process was paused during its find. */
+  hasDroppedResult?: boolean;
   listeners: readonly Listener[];
   /** Whether the watch needs a new find (`due`), is running one (`finding`), or is up to date (`current`). */
   state: 'due' | 'finding' | 'current';
@@ -220,14 +227,18 @@ export class Watches {
       answers.push(answer);
       return hasEnoughSubscriptions(answers);
     };
+    const pauses = new PauseDetector(this.#deps.alarms, this.#deps.elapsed);
     try {
       const shouldSubscribe = await this.#doHoldersSeeAllChanges();
       const onAnswer = shouldSubscribe ? collectAnswer : undefined;
       const findOptions = { ...reads.living, agree: HOLDERS_PER_WATCH, signal, onAnswer };
       const contact = await this.#deps.finder.find(watch.id, findOptions);
       signal.throwIfAborted();
-      this.#applyFindResult(watch, contact, answers);
+      watch.hasDroppedResult = pauses.wasPaused && !watch.hasDroppedResult;
+      if (watch.hasDroppedResult) watch.state = 'due';
+      else this.#applyFindResult(watch, contact, answers);
     } finally {
+      pauses.stop();
       releaseSlot();
     }
   }

@@ -42,6 +42,7 @@ class Watcher extends AskedHosts {
         this.openPoll = { resolve, reject };
       });
     this.watches = new Watches({
+      elapsed: this.runtime,
       options: { runtime: this.runtime },
       alarms: this.alarms,
       contacts: this.contacts,
