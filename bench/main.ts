@@ -31,6 +31,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   control: () => import('../test/long-runs/control-log/main.js'),
   orders: () => import('./orders/main.js'),
   histories: () => import('../test/long-runs/histories/main.js'),
+  proof: () => import('../test/long-runs/proof/main.js'),
   agent: () => import('./agent/main.js'),
   resolve: () => import('./resolve/main.js'),
   databases: () => import('./databases/main.js'),

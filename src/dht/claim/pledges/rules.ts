@@ -19,7 +19,7 @@
 //
 // Ballots, copies and routing are no part of this. They choose one of several claimants, and let others find the owner.
 //
-// This file has the decisions of both sides as pure functions, so that an exhaustive search can run the very same code.
+// This file has the decisions of both sides as pure functions, so that the search in `test/proof` runs the very same code.
 
 export const NEVER = Number.NEGATIVE_INFINITY;
 

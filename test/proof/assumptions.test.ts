@@ -1,0 +1,141 @@
+// What the search takes for granted about the product's code.
+
+import { expect } from 'chai';
+import type { ContactId } from '../../src/base/id/contact-id.js';
+import { keyOfId } from '../../src/base/id/key.js';
+import { limits } from '../../src/base/limits.js';
+import { NO_EDITION, tokenOf } from '../../src/base/wire/pledge-parts.js';
+import { Ledger } from '../../src/dht/claim/pledges/ledger.js';
+import {
+  CLOCK_RATIO,
+  leaseEndOf,
+  leaseStartOf,
+  NEVER,
+  type Receipt,
+} from '../../src/dht/claim/pledges/rules.js';
+import { idOf } from '../../src/index.js';
+import { VirtualRuntime } from '../../src/testing/index.js';
+import { countsFor, RULE } from './rule.js';
+import { after, expiryOfPledge, HOST_NAMES, type Seat, SeatModel, type Step, ticksBetween } from './seat.js';
+
+const MAX_LEASE = 3;
+
+describe('leaseStartOf', () => {
+  const times = ticksBetween(0, 3);
+  const ends = [NEVER, ...ticksBetween(0, 4)];
+  const receipts: readonly Receipt[] = times.flatMap((sentAt) =>
+    ticksBetween(sentAt, 3).flatMap((receivedAt) =>
+      ticksBetween(0, 7).flatMap((listenedMs) =>
+        ticksBetween(0, listenedMs).map((countedMs) => ({ sentAt, receivedAt, listenedMs, countedMs })),
+      ),
+    ),
+  );
+  const counts = (receipt: Receipt, instant: number, end: number) =>
+    countsFor(RULE, receipt, instant, MAX_LEASE, end);
+
+  it('gains nothing from a delay of the request or the response', () => {
+    const gains = (receipt: Receipt, instant: number, end: number) =>
+      counts(receipt, instant, end) &&
+      ticksBetween(receipt.sentAt, receipt.receivedAt).some(
+        (at) => instant > at || !counts({ ...receipt, sentAt: at, receivedAt: at }, instant, end),
+      );
+    expect(
+      receipts.find((receipt) => times.some((instant) => ends.some((end) => gains(receipt, instant, end)))),
+    ).to.equal(undefined);
+  });
+
+  it('returns the latest instant for which a quorum of the receipts counts, each by itself', () => {
+    const random = new VirtualRuntime({ seed: 1 });
+    for (let i = 0; i < 5_000; i++) {
+      const some = Array.from(
+        { length: random.integer(8) },
+        () => receipts[random.integer(receipts.length)] as Receipt,
+      );
+      const end = ends[random.integer(ends.length)] as number;
+      const quorum = 1 + random.integer(3);
+      const instants = times.filter(
+        (instant) => some.filter((receipt) => counts(receipt, instant, end)).length >= quorum,
+      );
+      expect(leaseStartOf(some, { quorum, maxLeaseMs: MAX_LEASE }, end, 1)).to.equal(
+        instants.at(-1) ?? NEVER,
+      );
+    }
+  });
+
+  it("allows for a host's clock that is 5 % slow, and a node's that is 5 % fast", () => {
+    const hostMs = (1_000 * 0.95) / 1.05;
+    const startAfter = (receivedAt: number) =>
+      leaseStartOf(
+        [{ sentAt: 0, receivedAt, listenedMs: Infinity, countedMs: 1_000 }],
+        { quorum: 1, maxLeaseMs: 1_000 },
+        NEVER,
+      );
+    expect(leaseEndOf(0, 1_000)).to.be.below(hostMs);
+    expect([startAfter(CLOCK_RATIO * 1_000), startAfter(hostMs)]).to.deep.equal([0, NEVER]);
+  });
+});
+
+describe('Ledger', () => {
+  const leases = [MAX_LEASE, 2] as const;
+  const key = keyOfId(idOf('job') as ContactId);
+
+  /** A new ledger. `apply` sends it a request of the model, and compares its response with the model's next state. */
+  function startLedger(runtime: VirtualRuntime) {
+    const deps = { options: { runtime, heldBytes: limits.heldBytes }, reports: { raise: () => false } };
+    const ledger = new Ledger(deps, { current: { quorum: 2, maxLeaseMs: MAX_LEASE } });
+    const editions: [number, number] = [NO_EDITION, NO_EDITION];
+    let lastNumber = 0;
+    function apply(
+      { host, action, knowsEdition, isStale }: NonNullable<Step['request']>,
+      seat: Seat,
+      next: Seat,
+    ): void {
+      const { book } = seat.sides[host];
+      const isOvertaken = isStale && book?.isPastRemovals === true;
+      const changes = {
+        book: 'book',
+        edition: knowsEdition ? editions[host] : NO_EDITION,
+        number: isOvertaken ? 0 : ++lastNumber,
+        leaseMs: leases[host],
+        hasMore: false,
+        ends: false,
+        added: action === 'add' ? [tokenOf(key)] : [],
+        removed: action === 'remove' ? [tokenOf(key)] : [],
+      };
+      const { edition, refused, countedMs, listenedMs } = ledger.apply(
+        changes,
+        idOf(HOST_NAMES[host]) as ContactId,
+      );
+      expect(edition === NO_EDITION).to.equal(isOvertaken);
+      if (isOvertaken) return;
+      expect(edition === editions[host]).to.equal(knowsEdition && book !== undefined);
+      expect(refused.length > 0).to.equal(action === 'add' && next.pledge?.host !== host);
+      expect(-Math.min(countedMs, leases[host] - 1)).to.equal(next.sides[host].book?.countsSince);
+      expect(-Math.min(listenedMs, 2 * MAX_LEASE - 1)).to.equal(next.listensSince);
+      editions[host] = edition;
+    }
+    return { ledger, apply };
+  }
+
+  it("responds like the model's node to random requests", async () => {
+    const runtime = new VirtualRuntime({ seed: 1 });
+    const model = new SeatModel(RULE, leases);
+    const [tick, replace] = model.ticks as [Step, Step];
+    // A real ledger chooses for itself when it discards a book.
+    const steps = model.steps.filter(
+      ({ request, unlessOwner }) => request !== undefined || unlessOwner !== undefined,
+    );
+    for (let run = 0; run < 100; run++) {
+      const { ledger, apply } = startLedger(runtime);
+      let seat = after(model.first, replace);
+      for (let i = 0; i < 50; i++) {
+        const step = runtime.integer(3) === 0 ? tick : (steps[runtime.integer(steps.length)] as Step);
+        const next = after(seat, step);
+        if (step === tick) await runtime.advance(1);
+        if (step.request) apply(step.request, seat, next);
+        seat = next;
+        expect(ledger.isPledged(key)).to.equal(seat.pledge !== undefined && expiryOfPledge(seat) > 0);
+      }
+    }
+  });
+});

@@ -1,0 +1,80 @@
+// The rule that the search checks, and the ways to switch off one of its parts.
+
+import * as product from '../../src/dht/claim/pledges/rules.js';
+import { leaseStartOf, NEVER, type Receipt, verdictOnRequest } from '../../src/dht/claim/pledges/rules.js';
+
+/** The product's pure functions, and four facts of `ledger.ts` and `keeper.ts` that `seat.ts` restates. */
+export const RULE = {
+  ...product,
+  needsName: true,
+  noticesNewEdition: true,
+  keepsEarlierEdition: true,
+  forgetsByStarting: true,
+};
+
+export type Rule = typeof RULE;
+
+export interface Size {
+  readonly nodes: number;
+  readonly quorum: number;
+  /** The leases of the hosts A and B, in ticks. The longer one is `maxLeaseMs`. */
+  readonly leases: readonly [number, number];
+}
+
+/** Whether the receipt counts towards a lease from the instant: it completes a quorum of two with a flawless receipt. */
+export function countsFor(
+  rule: Rule,
+  receipt: Receipt,
+  instant: number,
+  maxLeaseMs: number,
+  runsUntil: number,
+): boolean {
+  const flawless = { sentAt: instant, receivedAt: instant, listenedMs: Infinity, countedMs: Infinity };
+  return rule.leaseStartOf([receipt, flawless], { quorum: 2, maxLeaseMs }, runsUntil, 1) === instant;
+}
+
+export interface Flaw {
+  readonly about: string;
+  readonly rule: Rule;
+  /** A small size at which the flaw shows. */
+  readonly size: Size;
+}
+
+function flaw(about: string, changes: Partial<Rule>, size: Partial<Size> = {}): Flaw {
+  return { about, rule: { ...RULE, ...changes }, size: { nodes: 3, quorum: 2, leases: [2, 1], ...size } };
+}
+
+function waitingFor(maxLeaseMs: number): Partial<Rule> {
+  return {
+    leaseStartOf: (receipts, terms, ...rest) => leaseStartOf(receipts, { ...terms, maxLeaseMs }, ...rest),
+  };
+}
+
+const SHORTEST: Partial<Size> = { leases: [1, 1] };
+
+export const FLAWS = {
+  majority: flaw('twice as many nodes listen as the quorum', {}, { ...SHORTEST, nodes: 4 }),
+  names: flaw('a node counts although it lacks the name', { needsName: false }, SHORTEST),
+  refusal: flaw('a node pledges a name that another host has', { verdictOnName: () => 'pledge' }, SHORTEST),
+  order: flaw(
+    'a node obeys a request that was overtaken',
+    {
+      verdictOnRequest: (book, request) => verdictOnRequest(book, { ...request, number: Infinity }),
+    },
+    SHORTEST,
+  ),
+  editions: flaw('a host overlooks that its book has a new edition', { noticesNewEdition: false }, SHORTEST),
+  earlier: flaw('a new edition frees the names of the earlier one', { keepsEarlierEdition: false }, SHORTEST),
+  discard: flaw(
+    'a node counts from before it discarded a book',
+    { countsSinceAfter: (countedSince) => countedSince },
+    { leases: [3, 2] },
+  ),
+  start: flaw('a node counts from before it started', { forgetsByStarting: false }, { leases: [3, 1] }),
+  age: flaw('a young node counts for a new claim', waitingFor(0)),
+  longest: flaw('a node is young only for the shorter lease', waitingFor(1), { leases: [3, 1] }),
+  late: flaw("a receipt after the lease's end counts as a renewal", {
+    leaseStartOf: (receipts, terms, runsUntil, clockRatio) =>
+      leaseStartOf(receipts, terms, runsUntil === NEVER ? NEVER : Infinity, clockRatio),
+  }),
+} satisfies Record<string, Flaw>;

@@ -1,0 +1,26 @@
+import { expect } from 'chai';
+import { FLAWS, RULE, type Size } from './rule.js';
+import { search } from './search.js';
+
+const tagOf = ({ leases }: Size) => (Math.max(...leases) > 2 ? ' @slow' : '');
+
+describe('the exhaustive search of pledges', () => {
+  const sizes: readonly Size[] = [
+    { nodes: 3, quorum: 2, leases: [2, 2] },
+    { nodes: 5, quorum: 3, leases: [2, 1] },
+    // These include each size that a flaw needs to show.
+    { nodes: 3, quorum: 2, leases: [3, 1] },
+    { nodes: 3, quorum: 2, leases: [3, 2] },
+  ];
+  for (const size of sizes)
+    it(`finds at most one owner among ${size.nodes} nodes, with leases of ${size.leases.join(' and ')}${tagOf(size)}`, () => {
+      const { counterexample, seen } = search(RULE, size);
+      expect(counterexample, counterexample?.join('\n')).to.equal(undefined);
+      expect([...seen]).to.include.members(['A wins', 'A renews', 'A resumes', 'A releases', 'B wins']);
+    });
+
+  for (const { about, rule, size } of Object.values(FLAWS))
+    it(`finds two owners if ${about}${tagOf(size)}`, () => {
+      expect(search(rule, size).counterexample?.at(-1)).to.match(/A and B both own/);
+    });
+});
