@@ -9,6 +9,7 @@
 //
 // Two quorums share a node, but that node may have restarted and lost an owner's copy. So while some node is silent, and
 // could have that copy, nodes count towards a claimant's quorum only once they have had the time to fetch it.
+// Pledges make that wait needless.
 
 import type { Reporter } from '../../base/conditions.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -30,6 +31,7 @@ export interface GroupSizeDeps {
   readonly reports: Pick<Reporter, 'raise'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes'>;
   readonly quorum: Pick<Quorum, 'ping'>;
+  readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
 }
 
 /** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
@@ -108,8 +110,8 @@ export class GroupSize {
     const { options, self, routing, liveness, quorum } = this.#deps;
     if (options.quorum === undefined) return true;
     const needed = options.quorum - this.#selfCount;
-    const newSince =
-      liveness.recentlySilentNodes().length > 0 ? options.runtime.now() - NEW_NODE_MS : Infinity;
+    const mayMissOwner = !this.#deps.groupTerms?.doAllPledge && liveness.recentlySilentNodes().length > 0;
+    const newSince = mayMissOwner ? options.runtime.now() - NEW_NODE_MS : Infinity;
     const isNew = ({ id }: EncodedContact) => (this.#addedAt.get(id) ?? -Infinity) > newSince;
     const nodes = routing.closest(self.contact.key, 2 * options.quorum).filter((node) => !isNew(node));
     const since = options.runtime.now() - RECENT_RESPONSE_MS;

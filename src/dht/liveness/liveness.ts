@@ -209,6 +209,11 @@ export class Liveness {
     return this.isSilent(node) || this.isGone(node);
   }
 
+  /** Whether the node has said goodbye, or another node has taken its address. No firewall looks like that. */
+  hasDeparted(node: EncodedContact): boolean {
+    return this.isGone(node) && this.#records.get(node.id)?.leftAt !== undefined;
+  }
+
   /** Whether the node has certainly left, and is not merely cut off from us. */
   isSurelyGone(node: EncodedContact): boolean {
     if (!this.isGone(node)) return false;

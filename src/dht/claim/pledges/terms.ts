@@ -1,12 +1,13 @@
 // The `quorum` and `maxLeaseMs` that a node goes by. While a deploy changes them, it uses the largest of any node that has
-// been in its routing table, and is not known to have exited. Silence does not end that, since the node may be cut off.
+// been in its routing table, until that node says goodbye or another one takes its address. Neither silence nor a refused
+// connection ends that, since the node may be running behind a firewall.
 
 import type { Reporter } from '../../../base/conditions.js';
 import { DisgoverError } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
-import { placeTextOf, processOf } from '../../../base/wire/addresses.js';
+import { haveSameAddresses, placeTextOf, processOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Hello } from '../../../base/wire/messages.js';
 import type { NodeDeps } from '../../deps.js';
@@ -14,7 +15,7 @@ import type { Liveness } from '../../liveness/liveness.js';
 import type { Terms } from './rules.js';
 
 export interface GroupTermsDeps extends Pick<NodeDeps, 'options' | 'routing'> {
-  readonly liveness: Pick<Liveness, 'track' | 'isSurelyGone'>;
+  readonly liveness: Pick<Liveness, 'track' | 'hasDeparted' | 'isSurelyGone'>;
   readonly reports: Pick<Reporter, 'raise'>;
 }
 
@@ -45,6 +46,11 @@ export class GroupTerms {
     };
   }
 
+  /** Whether every owner needs pledges, as far as this node knows. A claim then need not wait for copies to turn up. */
+  get doAllPledge(): boolean {
+    return this.#differingPeers().every(({ maxLeaseMs }) => maxLeaseMs > 0);
+  }
+
   /** Called for the HELLO of a listening peer. */
   onHello({ contact: node, quorum = 0, maxLeaseMs = 0 }: Hello): void {
     if (quorum === this.#own.quorum && maxLeaseMs === this.#own.maxLeaseMs) {
@@ -56,7 +62,10 @@ export class GroupTerms {
     if (this.#deps.routing.get(node.id) !== undefined) this.onNodeAdded(node);
   }
 
-  onNodeAdded({ id }: EncodedContact): void {
+  onNodeAdded(node: EncodedContact): void {
+    const { id } = node;
+    for (const [process, former] of this.#met)
+      if (former.node.id !== id && haveSameAddresses(former.node, node)) this.#met.delete(process);
     const peer = this.#greeted.get(id);
     if (peer === undefined) return;
     const { liveness, reports } = this.#deps;
@@ -71,14 +80,21 @@ export class GroupTerms {
       key: theirs,
       warning: new DisgoverError('QUORUM_MISMATCH', detail),
       fields: { peer: id, address: placeTextOf(peer.node) },
-      lasts: () => this.#differingPeers().some((other) => textOf(other) === theirs),
+      lasts: () =>
+        this.#differingPeers().some((other) => textOf(other) === theirs && this.#isWorthWarning(other)),
       isLoud: true,
     });
   }
 
+  /** A peer that has probably crashed matters to the operator only while its values are in use. */
+  #isWorthWarning({ node, quorum, maxLeaseMs }: Peer): boolean {
+    const hasLargerValue = quorum > this.#own.quorum || maxLeaseMs > this.#own.maxLeaseMs;
+    return hasLargerValue || !this.#deps.liveness.isSurelyGone(node);
+  }
+
   #differingPeers(): Peer[] {
     for (const [process, { node }] of this.#met)
-      if (this.#deps.liveness.isSurelyGone(node)) this.#met.delete(process);
+      if (this.#deps.liveness.hasDeparted(node)) this.#met.delete(process);
     return [...this.#met.values()];
   }
 }
