@@ -6,8 +6,8 @@ import { type Effect, effects, faults } from './faults.js';
 
 /** Options of `SimulatedNetwork`, and the kind of fault for each effect. What a saved history lacks has its default. */
 export interface Conditions extends Partial<Record<Effect, string>> {
-  /** Never `refused`: behind a firewall that rejects, only the option `quorum` promises one owner. */
-  readonly cuts?: Exclude<DialFailure, 'refused'>;
+  /** `refused` only at the proved level: behind a firewall that rejects, best-effort claims can have two owners. */
+  readonly cuts?: DialFailure;
   readonly closedPorts?: DialFailure;
   readonly idleTimeoutMs?: number;
 }

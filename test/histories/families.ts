@@ -2,9 +2,19 @@ import { actors } from './actors/family.js';
 import { agents, control } from './agents/family.js';
 import { finds, sets } from './finds/family.js';
 import { owners } from './owners/family.js';
+import { provedActors, provedOwners } from './proved/family.js';
 import type { Family } from './runner.js';
 
-const all = { finds, sets, owners, actors, agents, control };
+const all = {
+  finds,
+  sets,
+  owners,
+  actors,
+  'proved-owners': provedOwners,
+  'proved-actors': provedActors,
+  agents,
+  control,
+};
 
 export type FamilyName = keyof typeof all;
 

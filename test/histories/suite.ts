@@ -7,8 +7,8 @@ import { titleOf } from './history.js';
 import { explain, type Family, run, shrink } from './runner.js';
 
 /** `seeds`: the number of histories at full size. */
-export function itAgreesWithItsModel(family: Family, seeds: number): void {
-  for (let seed = first; seed < first + sized(1, seeds); seed++) {
+export function itAgreesWithItsModel(family: Family, seeds: number, quickSeeds = 1): void {
+  for (let seed = first; seed < first + sized(quickSeeds, seeds); seed++) {
     const history = family.historyOf(seed);
     it(`agree with the model in history ${seed} (${titleOf(history)})`, async () => {
       const [kind] = (await run(family, history)).failures.keys();

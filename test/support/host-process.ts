@@ -1,17 +1,24 @@
-// A process of `disgover/testing` with the clocks of its machine, which may be wrong or stand still.
+// A process of `disgover/testing` with the clocks of its machine, which may be wrong, drift or stand still.
 
 import type { Timer } from '../../src/base/contracts/runtime.js';
 import type { SimulatedProcess } from '../../src/testing/index.js';
 
+/** Keeps a timer on a drifting clock from firing early by a rounding error. */
+const ROUNDING_MS = 0.002;
+
 export class HostProcess implements SimulatedProcess {
   readonly #process: SimulatedProcess;
   readonly #clockOffsetMs: () => number;
+  readonly #clockRate: number;
+  readonly #startedAt: number;
   /** The monotonic clock lacks the time in which the machine was suspended. */
   #suspendedMs = 0;
 
-  constructor(process: SimulatedProcess, clockOffsetMs: () => number) {
+  constructor(process: SimulatedProcess, clockOffsetMs: () => number, clockRate = 1) {
     this.#process = process;
     this.#clockOffsetMs = clockOffsetMs;
+    this.#clockRate = clockRate;
+    this.#startedAt = process.now();
   }
 
   get isPaused(): boolean {
@@ -19,11 +26,11 @@ export class HostProcess implements SimulatedProcess {
   }
 
   now(): number {
-    return this.#process.now() - this.#suspendedMs;
+    return this.#process.now() + this.#driftMs - this.#suspendedMs;
   }
 
   wallClock(): number {
-    return (this.#process.wallClock?.() ?? this.#process.now()) + this.#clockOffsetMs();
+    return (this.#process.wallClock?.() ?? this.#process.now()) + this.#driftMs + this.#clockOffsetMs();
   }
 
   randomBytes(count: number): Uint8Array {
@@ -36,9 +43,9 @@ export class HostProcess implements SimulatedProcess {
     const onDue = () => {
       if (suspendedMs === this.#suspendedMs || dueAt <= this.now()) return run();
       suspendedMs = this.#suspendedMs;
-      timer = this.#process.setTimer(dueAt - this.now(), onDue);
+      timer = this.#process.setTimer(this.#trueMsOf(dueAt - this.now()), onDue);
     };
-    let timer = this.#process.setTimer(ms, onDue);
+    let timer = this.#process.setTimer(this.#trueMsOf(ms), onDue);
     return { cancel: () => timer.cancel() };
   }
 
@@ -50,8 +57,16 @@ export class HostProcess implements SimulatedProcess {
   suspend(): () => void {
     const [from, resume] = [this.#process.now(), this.pause()];
     return () => {
-      this.#suspendedMs += this.#process.now() - from;
+      this.#suspendedMs += this.#clockRate * (this.#process.now() - from);
       resume();
     };
+  }
+
+  get #driftMs(): number {
+    return (this.#clockRate - 1) * (this.#process.now() - this.#startedAt);
+  }
+
+  #trueMsOf(ms: number): number {
+    return this.#clockRate === 1 ? ms : ms / this.#clockRate + ROUNDING_MS;
   }
 }

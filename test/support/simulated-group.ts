@@ -53,6 +53,8 @@ export class SimulatedGroup {
   readonly byName = new Map<string, Disgover>();
   /** By how many milliseconds the wall clock of a host is ahead. It may be changed at any time. */
   readonly clockOffsets = new Map<string, number>();
+  /** How fast both clocks of a host run, by default 1. A process keeps the rate with which it has started. */
+  readonly clockRates = new Map<string, number>();
   readonly #shared: SharedOptions;
   readonly #names = new WeakMap<Disgover, string>();
   /** Has every host that has ever had a process. That of a killed host is `undefined`. */
@@ -116,7 +118,11 @@ export class SimulatedGroup {
     const running = this.#processes.get(name);
     if (running !== undefined) return running;
     this.network.restart(name);
-    const process = new HostProcess(this.network.startProcess(name), () => this.clockOffsets.get(name) ?? 0);
+    const process = new HostProcess(
+      this.network.startProcess(name),
+      () => this.clockOffsets.get(name) ?? 0,
+      this.clockRates.get(name),
+    );
     this.#processes.set(name, process);
     for (const apply of this.#cuts) apply();
     return process;

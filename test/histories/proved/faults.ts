@@ -1,0 +1,210 @@
+// Faults that are aimed at the owner of one job. Each resolves when it is over, and all its processes run again.
+
+import { DisgoverError, idOf } from '../../../src/index.js';
+import { type Choose, oneIn, some } from '../../support/choose.js';
+import type { CutOptions, Repair } from '../../support/simulated-group.js';
+import { slowRoundTripsMs } from '../faults.js';
+import { positionOf } from '../owners/facts.js';
+import type { Fault } from './history.js';
+import { JOBS } from './model.js';
+import { CLIENT, type Host, type ProvedScene } from './scene.js';
+
+/** What one fault is aimed at. */
+export interface Aim {
+  readonly scene: ProvedScene;
+  readonly choose: Choose;
+  readonly job: string;
+  /** Any host, if the job has no owner. */
+  readonly owner: Host;
+  /** The other listening hosts, in a random order. */
+  readonly others: readonly Host[];
+}
+
+/** `undefined` while no process runs. */
+export function aimOf(scene: ProvedScene, choose: Choose): Aim | undefined {
+  const job = choose(JOBS);
+  const any = choose(scene.hosts);
+  const owner = scene.model.ownerOf(job) ?? any;
+  const others = scene.listeners.filter((host) => host !== owner);
+  return owner && { scene, choose, job, owner, others: some(choose, others, others.length) };
+}
+
+const machinesOf = (hosts: readonly Host[]) => hosts.map(({ machine }) => machine);
+const namesOf = (hosts: readonly Host[]) => hosts.map(({ name }) => name).join();
+
+/** Mostly about a lease. After the longest, nodes no longer count the silent ones. */
+const durationOf = ({ choose, owner }: Aim) =>
+  oneIn(choose, 16) ? 35_000 : owner.leaseMs * choose([0.5, 0.8, 1.1, 1.5, 2.2]);
+
+async function lasting({ scene }: Aim, ms: number, repair: Repair): Promise<void> {
+  await scene.sleep(ms);
+  repair();
+}
+
+export function cut(
+  aim: Aim,
+  hosts: readonly Host[],
+  ms: number,
+  from?: readonly Host[],
+  way: CutOptions['way'] = 'both',
+): Promise<void> {
+  const direction = way === 'both' ? '' : ` (only ${way})`;
+  aim.scene.note(
+    undefined,
+    `${namesOf(hosts)} cut off from ${from ? namesOf(from) : 'all'}${direction} for ${ms} ms`,
+  );
+  return lasting(aim, ms, aim.scene.cutOff(machinesOf(hosts), { from: from && machinesOf(from), way }));
+}
+
+async function halt(aim: Aim, host: Host, how: 'pauses' | 'sleeps', ms: number): Promise<void> {
+  const { scene, choose } = aim;
+  if (host.process.isPaused || host.state !== 'runs') return;
+  scene.note(host, `${how} for ${ms} ms`);
+  await lasting(aim, ms, how === 'sleeps' ? host.process.suspend() : scene.pause(host.machine));
+  // A call before any timer has fired is the hardest case for a lease, but it keeps an actor from resuming.
+  if (oneIn(choose, 2)) scene.model.checkFormerOwners();
+  else scene.runtime.setTimer(100, () => scene.model.checkFormerOwners());
+}
+
+async function restart({ scene, choose }: Aim, host: Host, downMs = choose([20, 300, 2_000])): Promise<void> {
+  if (host.state !== 'runs' || !scene.hasItsAddress(host)) return;
+  scene.kill(host, { silent: oneIn(choose, 4) });
+  await scene.sleep(downMs);
+  scene.start(host, choose);
+}
+
+/** A node that claims its own registration needs no ballot, so only the pledges stand in its way. */
+async function register({ scene, job }: Aim, host: Host | undefined, ms: number): Promise<void> {
+  if (host?.started === undefined || host.state !== 'runs' || host.process.isPaused) return;
+  const { node } = host.started;
+  scene.note(host, `registers ${job} for ${ms} ms, and claims it`);
+  const over = new AbortController();
+  const claim = async () => {
+    await node.register({ name: job, data: host.name });
+    scene.model.onWon(
+      host,
+      job,
+      await node.claim({ name: job }, { leaseMs: host.leaseMs, signal: over.signal }),
+    );
+  };
+  void scene.mayFail(host, claim());
+  await scene.sleep(ms);
+  host.process.setTimer(0, () => {
+    over.abort(new DisgoverError('TIMEOUT', 'the fault is over'));
+    void scene.mayFail(host, node.unregister({ name: job }));
+  });
+}
+
+function holdersOf({ scene, job }: Aim): Host[] {
+  const placeOf = (id: string) => positionOf(Buffer.from(id, 'base64'));
+  const distanceOf = ({ id }: Host) => placeOf(id) ^ placeOf(idOf(job));
+  return scene.listeners
+    .sort((a, b) => Number(distanceOf(a) - distanceOf(b)))
+    .slice(0, scene.history.replicas);
+}
+
+export const faults: Record<Fault, (aim: Aim) => Promise<unknown>> = {
+  cut: (aim) => cut(aim, [aim.owner, ...aim.others.slice(0, aim.choose([0, 0, 1, 2]))], durationOf(aim)),
+
+  'cut links': (aim) =>
+    cut(
+      aim,
+      [aim.owner],
+      durationOf(aim),
+      aim.others.slice(aim.choose([1, 2]) - 3),
+      aim.choose(['both', 'in', 'out'] as const),
+    ),
+
+  pause: (aim) => halt(aim, aim.owner, 'pauses', durationOf(aim)),
+
+  'pause many'(aim) {
+    const [hosts, ms] = [aim.choose([aim.scene.hosts, aim.others, holdersOf(aim)]), durationOf(aim)];
+    return Promise.all(hosts.map((host) => halt(aim, host, 'pauses', ms + aim.choose([0, 200]))));
+  },
+
+  slow(aim) {
+    const { scene, choose, owner } = aim;
+    const [roundTripMs, ms] = [choose(slowRoundTripsMs), durationOf(aim)];
+    scene.note(owner, `has round trips of ${roundTripMs} ms for ${ms} ms`);
+    // The fault lasts until the last slow frame has arrived.
+    return lasting(aim, ms, scene.slowDown(owner.machine, roundTripMs)).then(() =>
+      scene.sleep(roundTripMs / 2),
+    );
+  },
+
+  /** The machine wakes before its network does. */
+  sleep(aim) {
+    const { owner, choose } = aim;
+    const ms = owner.leaseMs * choose([0.3, 0.6, 0.8, 1.4]);
+    return Promise.all([halt(aim, owner, 'sleeps', ms), cut(aim, [owner], ms + choose([0, 5_000, 5_000]))]);
+  },
+
+  restart: (aim) => restart(aim, aim.owner),
+
+  'restart behind a cut'(aim) {
+    const restarts = aim.others.slice(aim.choose([0, 0, 1]));
+    return Promise.all([
+      cut(aim, [aim.owner], durationOf(aim)),
+      ...restarts.map((host) => restart(aim, host)),
+    ]);
+  },
+
+  'lose all holders'(aim) {
+    const holders = holdersOf(aim).filter((host) => host !== aim.owner);
+    return Promise.all(holders.map((host) => restart(aim, host, aim.choose([20, 300, 7_000]))));
+  },
+
+  /** The owner keeps running, so it counts as a node. In a full group, another node makes room meanwhile. */
+  async 'move an address'(aim) {
+    const { scene, choose, owner, others } = aim;
+    const { listeners, addresses } = scene;
+    const isWhole =
+      listeners.length === addresses.length && listeners.every((host) => scene.hasItsAddress(host));
+    if (!isWhole || owner.address === CLIENT) return;
+    const absent = others.slice(0, listeners.length + 1 < 2 * owner.quorum ? 0 : 1);
+    for (const host of absent) scene.kill(host);
+    scene.note(owner, 'loses its address');
+    scene.group.breakLinks(owner.machine);
+    scene.start({ address: owner.address, machine: `after-${owner.name}`, key: owner.key }, choose);
+    await (oneIn(choose, 3) ? scene.sleep(durationOf(aim)) : cut(aim, [owner], durationOf(aim)));
+    scene.kill(owner);
+    for (const host of absent) scene.start(host, choose);
+  },
+
+  register: (aim) => register(aim, aim.others[0], durationOf(aim)),
+
+  'register behind a cut'(aim) {
+    const ms = durationOf(aim);
+    return Promise.all([cut(aim, [aim.owner], ms), register(aim, aim.others[0], ms)]);
+  },
+
+  /** The restarted nodes come of age while the owner renews at them, so it must have sent them its names again. */
+  async 'register after restarts'(aim) {
+    const { scene, owner, others } = aim;
+    await Promise.all(others.map((host) => restart(aim, host, 20)));
+    await scene.sleep(1.1 * owner.maxLeaseMs);
+    const rival = scene.listeners.find((host) => host !== owner);
+    await Promise.all([cut(aim, [owner], owner.leaseMs), register(aim, rival, owner.leaseMs)]);
+  },
+
+  /**
+   * The node that tips the balance pledges the name to a rival, restarts, and then pledges it to the owner. The rival
+   * still has that node's old response when the owner's pledges expire on its side.
+   */
+  async 'change sides'(aim) {
+    const { scene, choose, owner } = aim;
+    const [pivot, ...rest] = aim.others;
+    if (pivot === undefined || rest.length === 0) return;
+    const rivals = rest.splice(0, owner.quorum - 1);
+    const [friends, { leaseMs }] = [[owner, ...rest], owner];
+    const untilRestartMs = leaseMs * choose([0.55, 0.65, 0.75]);
+    const after = (ms: number, fault: () => Promise<void>) => scene.sleep(ms).then(fault);
+    await Promise.all([
+      cut(aim, [pivot], leaseMs + untilRestartMs, friends),
+      after(leaseMs, () => cut(aim, rivals, 1.5 * leaseMs, friends)),
+      after(leaseMs + choose([0, 500, 1_000]), () => register(aim, rivals[0], 1.5 * leaseMs)),
+      after(leaseMs + untilRestartMs, () => cut(aim, [pivot], leaseMs - untilRestartMs, rivals)),
+      after(leaseMs + untilRestartMs, () => restart(aim, pivot, 20)),
+    ]);
+  },
+};

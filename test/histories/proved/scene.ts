@@ -1,0 +1,165 @@
+// The processes of one history at the proved level.
+
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { type Disgover, DisgoverError, Identity, idOf } from '../../../src/index.js';
+import { type Choose, oneIn } from '../../support/choose.js';
+import type { HostProcess } from '../../support/host-process.js';
+import { hostAttested } from '../../support/unattested.js';
+import { type Print, Scene } from '../scene.js';
+import { withFloatingAddress } from './floating-address.js';
+import type { ProvedHistory } from './history.js';
+import { JOBS, Model } from './model.js';
+import type { Program, ProgramOf } from './programs.js';
+
+export const ADDRESSES = ['a', 'b', 'c', 'd', 'e'];
+/** Stands for the address of the client-only host. */
+export const CLIENT = 'client';
+export const LEASE_MS = 5_000;
+/** The extremes that the promise allows. */
+const CLOCK_RATES = [0.951, 1.049];
+
+/** What a restart may keep. */
+export interface Place {
+  readonly address: string;
+  /** Faults of the network hit machines. A machine is named after its address, unless that has moved to it. */
+  readonly machine?: string;
+  readonly key?: string;
+}
+
+export interface Host extends Required<Place> {
+  readonly name: string;
+  readonly id: string;
+  readonly process: HostProcess;
+  readonly quorum: number;
+  readonly maxLeaseMs: number;
+  readonly leaseMs: number;
+  state: 'runs' | 'closes' | 'exited';
+  /** Absent while the node starts. */
+  started?: { readonly node: Disgover; readonly program: Program };
+}
+
+export class ProvedScene extends Scene<ProvedHistory, Host> {
+  readonly model: Model = new Model(this);
+  /** The processes that have not exited. */
+  hosts: readonly Host[] = [];
+  /** What the next process starts with. */
+  readonly settings: { quorum: number; maxLeaseMs: number; leasesMs: readonly number[] };
+  /** The addresses at which a node listens when there is no fault. They are the seeds. */
+  addresses: readonly string[];
+  readonly #programOf: ProgramOf;
+  readonly #machinesByAddress = new Map<string, string>();
+  #started = 0;
+
+  constructor(history: ProvedHistory, programOf: ProgramOf, print?: Print) {
+    super(history, print);
+    this.#programOf = programOf;
+    this.addresses = ADDRESSES.slice(0, history.nodes);
+    const quorum = Math.floor(history.nodes / 2) + 1;
+    this.settings = { quorum, maxLeaseMs: LEASE_MS, leasesMs: [LEASE_MS, LEASE_MS, 3_000] };
+  }
+
+  get listeners(): Host[] {
+    return this.hosts.filter(({ address }) => address !== CLIENT);
+  }
+
+  hasItsAddress({ address, machine }: Host): boolean {
+    return this.#machinesByAddress.get(address) === machine;
+  }
+
+  /** Starts a process, without waiting for its node. Half of the processes keep the id of their predecessor. */
+  start({ address, machine = address, key: formerKey }: Place, choose: Choose): Host {
+    const { group, history, settings } = this;
+    const name = `${address}${this.#started++}`;
+    const key = formerKey !== undefined && oneIn(choose, 2) ? formerKey : name;
+    const secret = createHash('sha256').update(`${history.seed} ${key}`).digest();
+    // Signatures take much of the time of a history, so only the node that needs a key has one.
+    const identity = address === CLIENT ? new Identity(secret) : undefined;
+    const id = identity?.id ?? idOf(`${history.seed} ${key}`);
+    const [leaseMs, rate] = [choose(settings.leasesMs), choose(history.hasDrift ? CLOCK_RATES : [1])];
+    const { quorum, maxLeaseMs } = settings;
+    group.clockRates.set(machine, rate);
+    const process = group.processOf(machine);
+    const host: Host = {
+      address,
+      machine,
+      key,
+      name,
+      id,
+      process,
+      quorum,
+      maxLeaseMs,
+      leaseMs,
+      state: 'runs',
+    };
+    this.hosts = [...this.hosts, host];
+    this.#machinesByAddress.set(address, machine);
+    this.note(
+      host,
+      `starts as ${key}: quorum ${quorum}, lease ${leaseMs} of ${maxLeaseMs}, clock rate ${rate}`,
+    );
+    const largestQuorum = Math.max(...this.listeners.map((one) => one.quorum), quorum);
+    assert(this.listeners.length < 2 * largestQuorum, 'the history has more nodes than the promise allows');
+    void this.guarded(() => this.#run(host, identity), host);
+    return host;
+  }
+
+  kill(host: Host, options?: { readonly silent: boolean }): void {
+    if (host.state === 'exited') return;
+    if (host.state === 'runs') this.note(host, options?.silent ? 'vanishes' : 'is killed');
+    host.state = 'exited';
+    this.hosts = this.hosts.filter((other) => other !== host);
+    this.group.kill(host.machine, options);
+  }
+
+  async close(host: Host): Promise<void> {
+    this.note(host, 'closes');
+    host.state = 'closes';
+    await host.started?.program.close();
+    // Its last frames are still under way.
+    await this.sleep(20);
+    this.kill(host);
+  }
+
+  /** Waits like the program of the host: longer if that is paused, and for ever if it exits. */
+  sleepAt({ process }: Host, ms: number): Promise<void> {
+    return new Promise((resolve) => process.setTimer(ms, resolve));
+  }
+
+  /** For a call that a fault may fail. The model judges only who owns the jobs. */
+  async mayFail(host: Host, call: Promise<unknown>): Promise<void> {
+    await call.catch((error) => {
+      if (error instanceof DisgoverError) this.trace(host, `a call fails: ${error.message}`);
+      else this.fail('exception', host, error.stack);
+    });
+  }
+
+  protected nameOf({ name }: Host): string {
+    return name;
+  }
+
+  async #run(host: Host, identity: Identity | undefined): Promise<void> {
+    const { address, machine, id, quorum, maxLeaseMs } = host;
+    const plain = this.group.transportOf(machine, { listen: address !== CLIENT });
+    const log = (_fields: object, message: string) => this.trace(host, `logs: ${message}`);
+    const seeds = this.addresses.filter((other) => other !== address);
+    const node = await this.group.start(machine, seeds, {
+      ...(identity ? { identity } : { id }),
+      transport: withFloatingAddress(hostAttested(plain), address, this.#machinesByAddress),
+      replicas: this.history.replicas,
+      quorum,
+      maxLeaseMs,
+      logger: { debug() {}, info() {}, warn: log, error: log },
+    });
+    const program = this.#programOf(this, host, node);
+    host.started = { node, program };
+    // Each listening host leaves one job to the others, so that some nodes know a name only as its holders.
+    const jobs = JOBS.filter((_, i) => i !== ADDRESSES.indexOf(address) % JOBS.length);
+    const standBy = async (job: string) => {
+      while (host.state === 'runs') await program.standBy(job);
+    };
+    await Promise.all(jobs.map(standBy)).catch((error) => {
+      if (host.state === 'runs') throw error;
+    });
+  }
+}
