@@ -1,0 +1,37 @@
+import { expect } from 'chai';
+import { idOf } from '../../../src/index.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
+
+/** Two nodes with `quorum: 2` have met one with `quorum: 4`, which the group cannot reach. */
+const afterMeeting = (scenario: (group: SimulatedGroup) => Promise<void>) =>
+  new SimulatedGroup(1, { quorum: 2, maxLeaseMs: 5_000 }).run(async (group) => {
+    await group.startMany(2);
+    await group.start('strict', ['node-0'], { quorum: 4 });
+    await group.runtime.sleep(6_000);
+    await scenario(group);
+  });
+
+async function outcomeAt(group: SimulatedGroup): Promise<object> {
+  const node = group.get('node-0');
+  const claim = await node.claim({ name: 'job' }).then(
+    ({ isMine }) => isMine,
+    ({ code }) => code,
+  );
+  return { claim, warns: node.snapshot().warnings.some(({ condition }) => condition === 'unproved') };
+}
+
+describe("a peer's larger quorum", () => {
+  it('ends when the peer says goodbye', () =>
+    afterMeeting(async (group) => {
+      await group.take('strict').close();
+      expect(await outcomeAt(group)).to.deep.equal({ claim: true, warns: false });
+    }));
+
+  it('outlasts refused connections, until another node has its address', () =>
+    afterMeeting(async (group) => {
+      group.kill('strict');
+      expect(await outcomeAt(group)).to.deep.equal({ claim: 'ERR_CLAIM_UNDECIDED', warns: true });
+      await group.start('strict', ['node-0'], { id: idOf('successor') });
+      expect(await outcomeAt(group)).to.deep.equal({ claim: true, warns: false });
+    }));
+});
