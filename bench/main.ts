@@ -42,6 +42,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   owners: () => import('./owners/main.js'),
   rooms: () => import('./actors/main.js'),
   steady: () => import('./steady/main.js'),
+  production: () => import('../test/long-runs/owner-faults/main.js'),
   rolling: () => import('../test/long-runs/rolling-restart/main.js'),
   upgrade: () => import('../test/long-runs/agent-upgrade/main.js'),
 };
