@@ -88,7 +88,8 @@ export class Keeper {
   end(): void {
     this.stop();
     const changes = { edition: this.#edition, hasMore: false, ends: true, added: [], removed: [] };
-    if (!this.hasFailed) this.#deps.request(this.node, changes).catch(() => {});
+    // A retry that is under way may have reached the node.
+    if (!this.hasFailed || this.#isSending) this.#deps.request(this.node, changes).catch(() => {});
   }
 
   async #sendAll(): Promise<void> {

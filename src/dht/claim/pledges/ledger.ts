@@ -122,7 +122,8 @@ export class Ledger {
     if (changes.leaseMs > this.#terms.current.maxLeaseMs) return undefined;
     const latest = this.#latestByHost.get(host);
     const verdict = verdictOnRequest(latest, changes);
-    if (verdict === 'continue') return latest;
+    // A host that closes cannot wait to learn the latest edition.
+    if (verdict === 'continue' || (verdict === 'begin' && changes.ends && latest)) return latest;
     if (verdict === 'overtaken' || this.#books.size >= MAX_BOOKS) return undefined;
     const book: KeptBook = {
       host,
