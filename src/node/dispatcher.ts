@@ -41,6 +41,7 @@ export interface DispatcherDeps {
   readonly reservations: { dropExpired(): void };
   readonly formerOwners: { dropExpired(): void };
   readonly groupTerms: { onNodeAdded(node: EncodedContact): void } | undefined;
+  readonly books: { dropEmpty(): void } | undefined;
   readonly ledger: { dropExpired(): void } | undefined;
   readonly claims: { readonly size: number; readonly ownerships: { readonly leases: Leases } };
   readonly bootstrap: Bootstrap;
@@ -83,7 +84,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     reservations.dropExpired();
     formerOwners.dropExpired();
     claims.ownerships.leases.renewOrExpire();
-    if (claims.size === 0) claims.ownerships.leases.dropEmptyBooks();
+    if (claims.size === 0) this.#deps.books?.dropEmpty();
     this.#deps.ledger?.dropExpired();
     registrar.triggers.onTick();
     peers.onTick();

@@ -1,5 +1,6 @@
 // Creates the parts of one node and connects them. The public API is in disgover.ts.
 
+import { usePledges } from '#proving';
 import { serve } from '#serving';
 import type { Contact } from '../base/contracts/contact.js';
 import type { TransportInfo } from '../base/contracts/transport.js';
@@ -19,7 +20,6 @@ import { Peers } from '../dht/bootstrap/peers.js';
 import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
 import { Claims } from '../dht/claim/claims.js';
 import { FormerOwners } from '../dht/claim/former-owners.js';
-import { GroupTerms } from '../dht/claim/pledges/terms.js';
 import { Reservations } from '../dht/claim/reservations.js';
 import { TakeoverVotes } from '../dht/claim/takeover-votes.js';
 import { Confirmer } from '../dht/confirm/confirmer.js';
@@ -60,6 +60,7 @@ import { SessionPool } from '../net/session/session-pool.js';
 import { watchCertificates } from './certificate-expiry.js';
 import { Dispatcher } from './dispatcher.js';
 import { sessionHostOf } from './inbound.js';
+import type { ProvingParts } from './proving.js';
 import type { ServingParts } from './serving.js';
 
 const SEED_BYTES = 32;
@@ -150,8 +151,8 @@ export class Engine extends WithOptions {
 
   // Claims and watches
   readonly elapsed = new ElapsedClock(this.options.runtime);
-  readonly groupTerms: GroupTerms | undefined =
-    this.options.maxLeaseMs === undefined ? undefined : new GroupTerms(this);
+  groupTerms: ProvingParts['groupTerms'];
+  books: ProvingParts['books'];
   readonly takeoverVotes: TakeoverVotes = new TakeoverVotes(this);
   readonly reservations: Reservations = new Reservations(this);
   readonly formerOwners: FormerOwners = new FormerOwners(this);
@@ -171,6 +172,7 @@ export class Engine extends WithOptions {
 
   /** Listens on every transport. @throws the errors of the transports. */
   async listen(): Promise<void> {
+    if (this.options.maxLeaseMs !== undefined) await usePledges(this);
     const infos: TransportInfo[] = [];
     for (const transport of this.options.transports) {
       if (this.#isClosed) throw new DisgoverError('CLOSED', 'the node is closed');

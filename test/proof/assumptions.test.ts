@@ -4,15 +4,10 @@ import { expect } from 'chai';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import { keyOfId } from '../../src/base/id/key.js';
 import { limits } from '../../src/base/limits.js';
+import { CLOCK_RATIO } from '../../src/base/runtime/elapsed-clock.js';
 import { NO_EDITION, tokenOf } from '../../src/base/wire/pledge-parts.js';
 import { Ledger } from '../../src/dht/claim/pledges/ledger.js';
-import {
-  CLOCK_RATIO,
-  leaseEndOf,
-  leaseStartOf,
-  NEVER,
-  type Receipt,
-} from '../../src/dht/claim/pledges/rules.js';
+import { leaseEndOf, leaseStartOf, NEVER, type Receipt } from '../../src/dht/claim/pledges/rules.js';
 import { idOf } from '../../src/index.js';
 import { VirtualRuntime } from '../../src/testing/index.js';
 import { countsFor, RULE } from './rule.js';
@@ -134,7 +129,9 @@ describe('Ledger', () => {
         if (step === tick) await runtime.advance(1);
         if (step.request) apply(step.request, seat, next);
         seat = next;
-        expect(ledger.isPledged(key)).to.equal(seat.pledge !== undefined && expiryOfPledge(seat) > 0);
+        expect(ledger.refusesUnprovedClaim(key, undefined)).to.equal(
+          seat.pledge !== undefined && expiryOfPledge(seat) > 0,
+        );
       }
     }
   });

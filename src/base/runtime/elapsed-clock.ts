@@ -4,6 +4,9 @@
 import type { Runtime } from '../contracts/runtime.js';
 import { wallClock } from './wall-clock.js';
 
+/** While one clock advances by 1, any other advances by at least this much. */
+export const CLOCK_RATIO = 0.9;
+
 /** The wall clock counts whole milliseconds. Smaller jumps are not lost, but add up. */
 const NOISE_MS = 5;
 

@@ -23,16 +23,22 @@ import type { Reporter } from '../../base/conditions.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
+import { CLOCK_RATIO, type ElapsedClock } from '../../base/runtime/elapsed-clock.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { processOf } from '../../base/wire/addresses.js';
 import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
 import type { LossCause } from './losses.js';
-import { Book, type BookDeps } from './pledges/book.js';
-import { CLOCK_RATIO } from './pledges/rules.js';
+import type { Book } from './pledges/book.js';
+import type { Books } from './pledges/books.js';
 import { Resumption, type ResumptionDeps, resumableUntil } from './resumption.js';
 import { Witnesses, type WitnessesDeps } from './witnesses.js';
 
-export type LeasesDeps = ResumptionDeps & WitnessesDeps & BookDeps & { readonly reports: Reporter };
+export type LeasesDeps = ResumptionDeps &
+  WitnessesDeps & {
+    readonly reports: Reporter;
+    readonly elapsed: ElapsedClock;
+    readonly books?: Books | undefined;
+  };
 
 export interface LeasedClaims {
   /** Ends the claims with these terms that were won at or before `cutoff`. Returns when the oldest remaining one was won. */
@@ -84,8 +90,6 @@ export class Leases {
   readonly #claims: LeasedClaims;
   // Has at most one entry for each owned id.
   readonly #groups = new LazyMap<number, LeaseGroup>();
-  // The same keys. A book is needed from a claim's first ballot on, and is kept for the next claims.
-  readonly #books = new LazyMap<number, Book>();
   /** The sum of all sleeps, at the last check. */
   #sleptMs = 0;
   #alarm: Alarm | undefined;
@@ -95,27 +99,6 @@ export class Leases {
   constructor(deps: LeasesDeps, claims: LeasedClaims) {
     this.#deps = deps;
     this.#claims = claims;
-  }
-
-  /** The book for claims with these terms. `undefined` without the option `maxLeaseMs`. */
-  bookOf(terms: LeaseTerms): Book | undefined {
-    if (this.#deps.groupTerms === undefined) return undefined;
-    const key = keyOfTerms(terms);
-    if (!this.#books.has(key)) {
-      const book = new Book(this.#deps, terms);
-      book.onReceipt = () => this.#groups.get(key)?.resumption && this.renewOrExpire();
-      this.#books.set(key, book);
-    }
-    return this.#books.get(key);
-  }
-
-  /** Must not be called while a claim is running, which may be about to use an empty book. */
-  dropEmptyBooks(): void {
-    for (const [key, book] of this.#books) if (book.isEmpty) this.#books.delete(key);
-  }
-
-  close(): void {
-    for (const book of this.#books.values()) book.end();
   }
 
   /** Starts renewing the lease of a claim that was won at `wonAt`. */
@@ -131,10 +114,12 @@ export class Leases {
     }
     if (this.#groups.size === 0) this.#nextCheckAt = Number.POSITIVE_INFINITY;
     const witnesses = [...this.#groups.values()].at(-1)?.witnesses ?? new Witnesses(this.#deps);
+    const book = this.#deps.books?.of(terms);
+    if (book) book.onReceipt = () => this.#groups.get(keyOfTerms(terms))?.resumption && this.renewOrExpire();
     this.#groups.set(keyOfTerms(terms), {
       ...terms,
       witnesses,
-      book: this.bookOf(terms),
+      book,
       renewedAt: NEVER,
       sleeps: [],
       count: 1,

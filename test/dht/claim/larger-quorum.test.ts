@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { idOf } from '../../../src/index.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
-/** Two nodes with `quorum: 2` have met one with `quorum: 4`, which the group cannot reach. */
+/** Two nodes with `quorum: 2` have met one with `quorum: 4`, so they need three pledges. */
 const afterMeeting = (scenario: (group: SimulatedGroup) => Promise<void>) =>
   new SimulatedGroup(1, { quorum: 2, maxLeaseMs: 5_000 }).run(async (group) => {
     await group.startMany(2);
@@ -21,6 +21,18 @@ async function outcomeAt(group: SimulatedGroup): Promise<object> {
 }
 
 describe("a peer's larger quorum", () => {
+  it('ends no lease and blocks no claim, however large it is, if the group has a spare node', () =>
+    new SimulatedGroup(1, { quorum: 2, maxLeaseMs: 5_000 }).run(async (group) => {
+      await group.startMany(3);
+      const { stillOwns } = await group.get('node-1').claim({ name: 'cart' });
+      await group.start('mistyped', ['node-0'], { quorum: 20 });
+      await group.runtime.sleep(10_000);
+      group.kill('mistyped');
+      await group.runtime.sleep(10_000);
+      expect(stillOwns()).to.equal(true);
+      expect(await outcomeAt(group)).to.deep.equal({ claim: true, warns: true });
+    }));
+
   it('ends when the peer says goodbye', () =>
     afterMeeting(async (group) => {
       await group.take('strict').close();

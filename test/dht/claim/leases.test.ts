@@ -1,6 +1,6 @@
-import { ElapsedClock } from '../../../src/base/runtime/elapsed-clock.js';
 import { expect } from 'chai';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
+import { ElapsedClock } from '../../../src/base/runtime/elapsed-clock.js';
 import { Leases, type LeasesDeps } from '../../../src/dht/claim/leases.js';
 import { Liveness } from '../../../src/dht/liveness/liveness.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';

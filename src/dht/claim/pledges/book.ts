@@ -6,13 +6,13 @@
 // Invariant: an owned name's lease runs from the later of the book's `start` and the name's own, and each of these was a
 // result of `leaseStartOf` for keepers that had the name. The shared one lets a renewal skip the single names.
 
-import { binaryText } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
+import { keyOf } from '../../../base/id/key.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import type { ElapsedClock } from '../../../base/runtime/elapsed-clock.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Pledged, Token } from '../../../base/wire/messages.js';
-import { NO_EDITION, TOKEN_BYTES } from '../../../base/wire/pledge-parts.js';
+import { NO_EDITION, TOKEN_BYTES, tokenOf } from '../../../base/wire/pledge-parts.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
 import type { LeaseTerms } from '../lease-terms.js';
 import type { Changes, Keeper } from './keeper.js';
@@ -48,7 +48,6 @@ export class Book {
   /** Called after each receipt. */
   onReceipt: (() => void) | undefined;
   readonly #deps: BookDeps;
-  readonly #token: Token;
   readonly #keepers: Keepers;
   // One entry for each claim, running or won.
   readonly #wanted = new Set<Token>();
@@ -62,9 +61,10 @@ export class Book {
   constructor(deps: BookDeps, lease: LeaseTerms) {
     this.#deps = deps;
     this.lease = lease;
-    this.#token = binaryText(deps.options.runtime.randomBytes(TOKEN_BYTES));
+    const secret = deps.options.runtime.randomBytes(TOKEN_BYTES);
     this.#keepers = new Keepers(deps, {
       now: () => deps.elapsed.now(),
+      tokenAt: ({ key }) => tokenOf(keyOf(Uint8Array.of(...secret, ...key))),
       names: () => [...this.#wanted, ...this.#owned.keys()],
       request: (node, changes) => this.#request(node, changes),
       onReceipt: () => {
@@ -132,9 +132,10 @@ export class Book {
     const keepers = this.#keepers.all;
     if (keepers.some((keeper) => keeper.response?.isFull && keeper.lacks(name)))
       return 'nodes have no room for its pledge: raise their heldBytes';
-    if (keepers.some(({ response }) => response?.edition === NO_EDITION))
-      return `nodes refuse a lease of ${this.lease.leaseMs} ms: raise their maxLeaseMs first`;
     if (keepers.some((keeper) => keeper.hasRefused(name))) return 'it is still pledged to another process';
+    const refusing = keepers.filter(({ response }) => response?.edition === NO_EDITION).length;
+    if (refusing > 0 && keepers.length - refusing < quorum)
+      return `nodes refuse a lease of ${this.lease.leaseMs} ms: raise their maxLeaseMs first`;
     if (keepers.filter(({ hasFailed, receipt }) => receipt && !hasFailed).length < quorum)
       return `fewer nodes respond than quorum: ${quorum}`;
     return `fewer nodes than quorum: ${quorum} have listened for maxLeaseMs: ${maxLeaseMs}`;
@@ -246,12 +247,12 @@ export class Book {
 
   #request(
     node: EncodedContact,
-    { edition, hasMore, ends, added, removed }: Changes,
+    { book, edition, hasMore, ends, added, removed }: Changes,
   ): Promise<Pledged | undefined> {
     const { self, ledger, client } = this.#deps;
     const number = ++this.#lastNumber;
     const changes = {
-      book: this.#token,
+      book,
       edition,
       number,
       leaseMs: Math.ceil(this.lease.leaseMs),

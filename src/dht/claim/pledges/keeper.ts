@@ -9,15 +9,20 @@ import type { BookChanges, Pledged, Token } from '../../../base/wire/messages.js
 import { NO_EDITION, TOKENS_AT_ONCE } from '../../../base/wire/pledge-parts.js';
 import type { Receipt } from './rules.js';
 
-export type Changes = Pick<BookChanges, 'edition' | 'hasMore' | 'ends' | 'added' | 'removed'>;
+export type Changes = Pick<BookChanges, 'book' | 'edition' | 'hasMore' | 'ends' | 'added' | 'removed'>;
 
 export interface KeeperDeps {
   now(): number;
+  /** Each node knows the book by another token, so that none can change it elsewhere in the host's name. */
+  tokenAt(node: EncodedContact): Token;
   names(): Iterable<Token>;
   /** Resolves to `undefined` if the node keeps no books. */
   request(node: EncodedContact, changes: Changes): Promise<Pledged | undefined>;
   onReceipt(): void;
 }
+
+/** Each new edition starts the book over. A node that keeps doing that must wait for the next renewal. */
+const MAX_EDITIONS = 3;
 
 export class Keeper {
   node: EncodedContact;
@@ -27,6 +32,7 @@ export class Keeper {
   /** The last request got no receipt. Only `renew` then tries again. */
   hasFailed = false;
   readonly #deps: KeeperDeps;
+  readonly #token: Token;
   #edition = NO_EDITION;
   // These two have at most the names of the book.
   #toAdd: Set<Token>;
@@ -42,6 +48,7 @@ export class Keeper {
   constructor(node: EncodedContact, deps: KeeperDeps) {
     this.node = node;
     this.#deps = deps;
+    this.#token = deps.tokenAt(node);
     this.#toAdd = new Set(deps.names());
   }
 
@@ -87,7 +94,14 @@ export class Keeper {
   /** Frees all names at once. The host must no longer own any. */
   end(): void {
     this.stop();
-    const changes = { edition: this.#edition, hasMore: false, ends: true, added: [], removed: [] };
+    const changes = {
+      book: this.#token,
+      edition: this.#edition,
+      hasMore: false,
+      ends: true,
+      added: [],
+      removed: [],
+    };
     // A retry that is under way may have reached the node.
     if (!this.hasFailed || this.#isSending) this.#deps.request(this.node, changes).catch(() => {});
   }
@@ -97,12 +111,14 @@ export class Keeper {
     this.#isSending = true;
     // The changes of one turn share a request.
     await undefined;
+    let editions = 0;
     while (!this.#isStopped && (this.#isRenewalDue || this.#toAdd.size + this.#toRemove.size > 0)) {
       this.#isRenewalDue = false;
       const changes = this.#nextChanges();
       const sentAt = this.#deps.now();
       const response = await this.#deps.request(this.node, changes).catch(() => 'failed' as const);
       this.hasFailed = response === 'failed' || !this.#record(changes, response, sentAt);
+      if (this.#edition !== changes.edition && ++editions > MAX_EDITIONS) this.hasFailed = true;
       if (!this.hasFailed) this.#deps.onReceipt();
       else if (!this.#isRenewalDue) break;
     }
@@ -113,7 +129,14 @@ export class Keeper {
     const removed = firstOf(this.#toRemove, Math.max(TOKENS_AT_ONCE / 2, TOKENS_AT_ONCE - this.#toAdd.size));
     const added = firstOf(this.#toAdd, TOKENS_AT_ONCE - removed.length);
     for (const name of added) this.#unconfirmed.add(name);
-    return { edition: this.#edition, hasMore: added.length < this.#toAdd.size, ends: false, added, removed };
+    return {
+      book: this.#token,
+      edition: this.#edition,
+      hasMore: added.length < this.#toAdd.size,
+      ends: false,
+      added,
+      removed,
+    };
   }
 
   /** Returns whether the response is a receipt. */

@@ -10,6 +10,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Key } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
 import { randomFraction } from '../../../base/runtime/random.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { BookChanges, Pledged, Token } from '../../../base/wire/messages.js';
 import { NO_EDITION, tokenOf } from '../../../base/wire/pledge-parts.js';
 import type { ResolvedOptions } from '../../options.js';
@@ -20,7 +21,15 @@ export interface LedgerDeps {
   readonly reports: Pick<Reporter, 'raise'>;
 }
 
+/** What the books of one node id take up. */
+interface Usage {
+  readonly peer: ContactId;
+  books: number;
+  names: number;
+}
+
 interface KeptBook {
+  readonly usage: Usage;
   /** The host's node id, and the book's random token. */
   readonly host: string;
   readonly edition: number;
@@ -34,6 +43,8 @@ interface KeptBook {
 /** With the default `heldBytes`. A name takes about 130 bytes. */
 const MAX_NAMES = 250_000;
 const MAX_BOOKS = 10_000;
+/** The parts of those limits that one peer may use, so that it leaves room for other owners. */
+const PEER_SHARE = { names: 0.5, books: 0.05 };
 /** A host that never finishes its book keeps a node young for at most this much longer. */
 const MAX_FILLING_MS = 30_000;
 /** While the ledger is full, it looks for expired books at most this often. */
@@ -47,6 +58,7 @@ export class Ledger {
   // At most MAX_BOOKS. A host's earlier editions stay until they expire, since its lease may rest on them.
   readonly #books = new Set<KeptBook>();
   readonly #latestByHost = new Map<string, KeptBook>();
+  readonly #usageByPeer = new Map<ContactId, Usage>();
   // At most `#maxNames`.
   readonly #byName = new Map<Token, KeptBook>();
   #forgotAt: number;
@@ -83,16 +95,31 @@ export class Ledger {
     return now < oldAt || (now < oldAt + MAX_FILLING_MS && [...this.#latestByHost.values()].some(isFilling));
   }
 
-  isPledged(key: Key): boolean {
+  /** Called when a node without `maxLeaseMs` asks for a vote. It must not get a name that is pledged. */
+  refusesUnprovedClaim(key: Key, claimant: EncodedContact | undefined): boolean {
+    // `terms.ts` reports the nodes that listen. A client needs the option only if it claims.
+    if (claimant?.addresses.length === 0) {
+      const detail =
+        'a client-only node claims names without maxLeaseMs, so claims are not proved: give it the option';
+      const warning = new DisgoverError('QUORUM_MISMATCH', detail);
+      this.#deps.reports.raise({
+        name: 'unproved',
+        key: 'client',
+        warning,
+        fields: { peer: claimant.id },
+        isLoud: true,
+      });
+    }
     const book = this.#byName.get(tokenOf(key));
     return book !== undefined && this.#now < book.expiresAt;
   }
 
   apply(changes: BookChanges, from: ContactId): Pledged {
     const now = this.#now;
-    if (this.#isFull && now >= this.#sweptAt + SWEEP_MS) this.#discardExpiredBy(now);
-    const book = this.#bookFor(changes, `${from} ${changes.book}`);
-    if (book === undefined) return this.#responseOf(undefined, [], 0);
+    const usage = this.#usageByPeer.get(from) ?? { peer: from, books: 0, names: 0 };
+    if (this.#whyFull(usage) && now >= this.#sweptAt + SWEEP_MS) this.#discardExpiredBy(now);
+    const book = this.#bookFor(changes, usage);
+    if (book === undefined) return this.#responseOf(usage, undefined, [], 0);
     book.number = changes.number;
     book.hasMore = changes.hasMore;
     book.expiresAt = Math.max(book.expiresAt, now + changes.leaseMs);
@@ -109,7 +136,7 @@ export class Ledger {
       this.#forgotAt,
       refused.length < changes.added.length,
     );
-    return this.#responseOf(book, refused, Number.isFinite(freeAt) ? Math.ceil(freeAt - now) : 0);
+    return this.#responseOf(usage, book, refused, Number.isFinite(freeAt) ? Math.ceil(freeAt - now) : 0);
   }
 
   /** Frees the memory of books that have expired too long ago for that to matter to any lease. */
@@ -118,14 +145,16 @@ export class Ledger {
   }
 
   /** `undefined` if the request is to be ignored. */
-  #bookFor(changes: BookChanges, host: string): KeptBook | undefined {
+  #bookFor(changes: BookChanges, usage: Usage): KeptBook | undefined {
+    const host = `${usage.peer} ${changes.book}`;
     if (changes.leaseMs > this.#terms.current.maxLeaseMs) return undefined;
     const latest = this.#latestByHost.get(host);
     const verdict = verdictOnRequest(latest, changes);
     // A host that closes cannot wait to learn the latest edition.
     if (verdict === 'continue' || (verdict === 'begin' && changes.ends && latest)) return latest;
-    if (verdict === 'overtaken' || this.#books.size >= MAX_BOOKS) return undefined;
+    if (verdict === 'overtaken' || !this.#hasRoomForBook(usage)) return undefined;
     const book: KeptBook = {
+      usage,
       host,
       edition: ++this.#lastEdition,
       names: new Set(),
@@ -134,6 +163,8 @@ export class Ledger {
       countsSince: this.#listensSince,
       hasMore: false,
     };
+    usage.books++;
+    this.#usageByPeer.set(usage.peer, usage);
     this.#books.add(book);
     this.#latestByHost.set(host, book);
     return book;
@@ -142,8 +173,12 @@ export class Ledger {
   #pledge(name: Token, book: KeptBook, now: number): boolean {
     const other = this.#byName.get(name);
     const verdict = verdictOnName(other, book.host, now);
-    if (verdict === 'refuse' || (other === undefined && this.#byName.size >= this.#maxNames)) return false;
+    if (verdict === 'refuse') return false;
     if (verdict === 'discard') this.#discard(other as KeptBook);
+    if (other?.host !== book.host) {
+      if (!this.#hasRoomForName(book.usage)) return false;
+      book.usage.names++;
+    }
     other?.names.delete(name);
     book.names.add(name);
     this.#byName.set(name, book);
@@ -154,6 +189,7 @@ export class Ledger {
     const book = this.#byName.get(name);
     if (book?.host !== host) return;
     book.names.delete(name);
+    book.usage.names--;
     this.#byName.delete(name);
   }
 
@@ -165,36 +201,52 @@ export class Ledger {
   #discard(book: KeptBook): void {
     this.#forgotAt = Math.max(this.#forgotAt, book.expiresAt);
     for (const name of book.names) this.#byName.delete(name);
+    book.usage.names -= book.names.size;
+    if (--book.usage.books === 0) this.#usageByPeer.delete(book.usage.peer);
     this.#books.delete(book);
     if (this.#latestByHost.get(book.host) === book) this.#latestByHost.delete(book.host);
   }
 
-  get #isFull(): boolean {
-    return this.#byName.size >= this.#maxNames || this.#books.size >= MAX_BOOKS;
+  #hasRoomForBook({ books }: Usage): boolean {
+    return this.#books.size < MAX_BOOKS && books < PEER_SHARE.books * MAX_BOOKS;
   }
 
-  #responseOf(book: KeptBook | undefined, refused: readonly number[], refusedMs: number): Pledged {
+  #hasRoomForName({ names }: Usage): boolean {
+    return this.#byName.size < this.#maxNames && names < PEER_SHARE.names * this.#maxNames;
+  }
+
+  #whyFull(usage: Usage): string | undefined {
+    if (!this.#hasRoomForBook(usage))
+      return `this node keeps ${this.#books.size} leases, ${usage.books} of them for this peer, and refuses further ones: use fewer different values of leaseMs`;
+    if (!this.#hasRoomForName(usage))
+      return `this node has pledged ${this.#byName.size} names, ${usage.names} of them to this peer, and refuses further ones: raise heldBytes`;
+    return undefined;
+  }
+
+  #responseOf(
+    usage: Usage,
+    book: KeptBook | undefined,
+    refused: readonly number[],
+    refusedMs: number,
+  ): Pledged {
     const now = this.#now;
-    const isFull = this.#isFull;
-    if (isFull) this.#reportFull();
+    const whyFull = this.#whyFull(usage);
+    if (whyFull !== undefined) this.#reportFull(whyFull, usage);
     return {
       edition: book?.edition ?? NO_EDITION,
       listenedMs: Math.floor(now - this.#listensSince),
       countedMs: Math.floor(now - (book?.countsSince ?? now)),
-      isFull,
+      isFull: whyFull !== undefined,
       refusedMs,
       refused,
     };
   }
 
-  #reportFull(): void {
-    const detail =
-      this.#books.size >= MAX_BOOKS
-        ? `this node pledges names to ${MAX_BOOKS} hosts, and refuses further ones: each leaseMs of a process counts as one`
-        : `this node has pledged ${this.#byName.size} names, and refuses further claims: raise heldBytes`;
+  #reportFull(detail: string, { peer }: Usage): void {
     this.#deps.reports.raise({
       name: 'pledgesFull',
       warning: new DisgoverError('TOO_MANY_CONTACTS', detail),
+      fields: { peer },
       isLoud: true,
     });
   }

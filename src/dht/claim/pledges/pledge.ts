@@ -1,25 +1,10 @@
 // The pledges of one claim, from its first ballot until it no longer owns the name.
 
-import type { ClaimOptions } from '../../../base/call-options.js';
-import { DisgoverError } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
-import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Token } from '../../../base/wire/messages.js';
 import { tokenOf } from '../../../base/wire/pledge-parts.js';
 import type { Book } from './book.js';
-
-/** Gives a claim its lease at the proved level. @throws `ERR_BAD_OPTION` if it has a longer one than `maxLeaseMs`. */
-export function withLease(options: ClaimOptions, maxLeaseMs: number | undefined): ClaimOptions {
-  if (maxLeaseMs === undefined) return options;
-  const { ttlMs = limits.registrationMs, leaseMs = Math.min(maxLeaseMs, Math.floor(ttlMs / 3)) } = options;
-  if (leaseMs > maxLeaseMs)
-    throw new DisgoverError(
-      'BAD_OPTION',
-      `leaseMs must be at most the node's maxLeaseMs of ${maxLeaseMs}, got ${leaseMs}`,
-    );
-  return { ...options, leaseMs };
-}
 
 export class Pledge {
   readonly book: Book;

@@ -21,6 +21,8 @@
 //
 // This file has the decisions of both sides as pure functions, so that the search in `test/proof` runs the very same code.
 
+import { CLOCK_RATIO } from '../../../base/runtime/elapsed-clock.js';
+
 export const NEVER = Number.NEGATIVE_INFINITY;
 
 // The node
@@ -71,9 +73,6 @@ export interface Terms {
   readonly quorum: number;
   readonly maxLeaseMs: number;
 }
-
-/** While one clock advances by 1, any other advances by at least this much. */
-export const CLOCK_RATIO = 0.9;
 
 export function leaseEndOf(start: number, leaseMs: number, clockRatio = CLOCK_RATIO): number {
   return start + clockRatio * leaseMs;

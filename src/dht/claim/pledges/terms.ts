@@ -1,6 +1,9 @@
 // The `quorum` and `maxLeaseMs` that a node goes by. While a deploy changes them, it uses the largest of any node that has
 // been in its routing table, until that node says goodbye or another one takes its address. Neither silence nor a refused
 // connection ends that, since the node may be running behind a firewall.
+//
+// A larger quorum counts only as far as the group can have grown. At most 2M - 1 nodes have our M, so with d others that
+// have a larger one, M + ⌈d / 2⌉ is still a majority of all. One peer with a mistyped value thus cannot end every lease.
 
 import type { Reporter } from '../../../base/conditions.js';
 import { DisgoverError } from '../../../base/errors.js';
@@ -40,8 +43,10 @@ export class GroupTerms {
   get current(): Terms {
     if (this.#met.size === 0) return this.#own;
     const all = [this.#own, ...this.#differingPeers()];
+    const quorums = all.map(({ quorum }) => quorum);
+    const majority = this.#own.quorum + Math.ceil(quorums.filter((one) => one > this.#own.quorum).length / 2);
     return {
-      quorum: Math.max(...all.map(({ quorum }) => quorum)),
+      quorum: Math.min(majority, Math.max(...quorums)),
       maxLeaseMs: Math.max(...all.map(({ maxLeaseMs }) => maxLeaseMs)),
     };
   }
