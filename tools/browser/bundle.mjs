@@ -43,8 +43,11 @@ const forBuckets = {
 /** The agent client is one file of its own: pages that use it load nothing else. */
 const alone = { client: 'src/client/index.ts' };
 
+/** Every page with a node loads all that `Disgover` imports, and one file compresses better than several. */
+const engine = { name: 'engine', test: /src[\\/]node[\\/]disgover\.ts$/ };
+
 /** Writes the bundles, and returns the paths of their sources. */
-async function bundle(input) {
+async function bundle(input, groups = []) {
   const { output } = await build({
     cwd: root,
     input,
@@ -57,6 +60,7 @@ async function bundle(input) {
     output: {
       dir: directory,
       chunkFileNames: 'chunks/[hash].js',
+      codeSplitting: { groups },
       minify: true,
       // Only tests read these maps, so the package leaves them out.
       sourcemap: 'hidden',
@@ -67,4 +71,4 @@ async function bundle(input) {
   return output.flatMap(({ moduleIds = [] }) => moduleIds.map((id) => relative(root, id)));
 }
 
-writeNotices(directory, [...(await bundle(entries)), ...(await bundle(alone))]);
+writeNotices(directory, [...(await bundle(entries, [engine])), ...(await bundle(alone))]);
