@@ -6,7 +6,7 @@ import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import { encode } from '../../src/base/wire/encode.js';
 import { Kind } from '../../src/base/wire/layout.js';
-import type { BadFrame, FindNode, Message, Nodes, Ping, Pong } from '../../src/base/wire/messages.js';
+import type { BadFrame, FindNode, Hello, Message, Nodes, Ping, Pong } from '../../src/base/wire/messages.js';
 import { message } from '../support/arbitraries.js';
 import { seed } from '../support/seed.js';
 import { sized } from '../support/size.js';
@@ -110,6 +110,19 @@ describe('decode', () => {
         each as Partial<Omit<FindNode, 'type'> & Omit<Nodes, 'type'>>;
       const leases = announced?.map(({ leaseMs }) => leaseMs);
       return [share, closing, leases, unsure, hasMore, takenOver, withdrewAll, resumes, untouchedMs];
+    };
+    fc.assert(
+      fc.property(message, (each) => {
+        expect(partsOf(decode(encode(each)))).to.deep.equal(partsOf(each));
+      }),
+      { numRuns: sized(200, 1_000) },
+    );
+  });
+
+  it('returns the values in the parts about pledges', () => {
+    const partsOf = (each: object) => {
+      const { quorum, maxLeaseMs } = each as Hello;
+      return [quorum, maxLeaseMs, (each as Ping).book, (each as Pong).pledged];
     };
     fc.assert(
       fc.property(message, (each) => {

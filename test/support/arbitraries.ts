@@ -7,6 +7,7 @@ import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { ANY_AGE, LEASE_UNIT_MS, MAX_STAMP } from '../../src/base/wire/layout.js';
 import { type Message, SILENCES, UNSURE } from '../../src/base/wire/messages.js';
+import { TOKEN_BYTES, TOKENS_AT_ONCE } from '../../src/base/wire/pledge-parts.js';
 import { character } from './characters.js';
 
 const forbidden = ['__proto__', 'constructor', 'prototype'];
@@ -115,6 +116,30 @@ const stamped = fc
   .tuple(encodedContact, maybe(stamp), maybe(leaseMs))
   .map(([each, at, ms]) => Object.assign(each, { stamp: at, leaseMs: ms }));
 const handedOver = fc.record({ contact: encodedContact, ttlSeconds: requestId, origin: fc.record(origin) });
+const u32 = fc.nat(2 ** 32 - 1);
+const u48 = fc.oneof(fc.constant(0), stamp);
+const token = fc
+  .uint8Array({ minLength: TOKEN_BYTES, maxLength: TOKEN_BYTES })
+  .map((bytes) => String.fromCharCode(...bytes));
+const tokens = fc.array(token, { maxLength: 3 });
+const book = fc.record({
+  book: token,
+  edition: u48,
+  number: u48,
+  leaseMs: u32,
+  hasMore: fc.boolean(),
+  ends: fc.boolean(),
+  added: tokens,
+  removed: tokens,
+});
+const pledged = fc.record({
+  edition: u48,
+  listenedMs: u32,
+  countedMs: u32,
+  isFull: fc.boolean(),
+  refusedMs: u32,
+  refused: fc.array(fc.nat(TOKENS_AT_ONCE - 1), { maxLength: 4 }),
+});
 
 export const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record(
@@ -125,17 +150,19 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       nonce: fc.uint8Array({ minLength: 16, maxLength: 16 }),
       group: fc.string({ maxLength: 21, unit: character }).filter((name) => Buffer.byteLength(name) <= 64),
       expectedId: idBytes,
+      quorum: fc.nat(255),
+      maxLeaseMs: u32,
       contact: encodedContact,
     },
     { requiredKeys: ['type', 'minVersion', 'maxVersion', 'nonce', 'group', 'contact'] },
   ),
   fc.record({ type: fc.constant('close' as const), code }),
   fc.record(
-    { type: fc.constant('ping' as const), requestId, id: idBytes, question },
+    { type: fc.constant('ping' as const), requestId, id: idBytes, question, book },
     { requiredKeys: ['type', 'requestId', 'id'] },
   ),
   fc.record(
-    { type: fc.constant('pong' as const), requestId, contact: encodedContact, confirmation },
+    { type: fc.constant('pong' as const), requestId, contact: encodedContact, confirmation, pledged },
     { requiredKeys: ['type', 'requestId'] },
   ),
   fc.record(

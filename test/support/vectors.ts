@@ -5,7 +5,7 @@ import { contactIdOfBytes, parseContactId } from '../../src/base/id/contact-id.j
 import { keyOfBytes } from '../../src/base/id/key.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { ANY_AGE } from '../../src/base/wire/layout.js';
-import type { Digest, Message, Target } from '../../src/base/wire/messages.js';
+import type { BookChanges, Digest, Message, Target } from '../../src/base/wire/messages.js';
 import { idBytesOf } from './ids.js';
 
 type Json = Record<string, unknown>;
@@ -69,6 +69,7 @@ export function messageOf(vector: MessageVector): Message {
     handedOver,
     word,
     suspect,
+    book,
     ...rest
   } = vector;
   return {
@@ -85,6 +86,7 @@ export function messageOf(vector: MessageVector): Message {
     ...(claims !== undefined && { digests: (claims as Json[]).map(digestOf) }),
     ...(handedOver !== undefined && { handedOver: (handedOver as Json[]).map(withContact) }),
     ...(word !== undefined && { confirmation: confirmationOf(word as Json) }),
+    ...(book !== undefined && { book: withTokens(book as BookChanges, 'hex', 'binary') }),
     ...(target !== undefined && { target: targetOf(target as Json) }),
     ...(exact !== undefined && {
       exact: { ...exact, contact: EncodedContact.encodeMerge((exact as Json).contact) },
@@ -111,6 +113,7 @@ export function vectorOf(message: Message): Json {
 
 function plain(field: string, value: unknown): unknown {
   if (value instanceof EncodedContact) return value.contact;
+  if (field === 'book') return withTokens(value as BookChanges, 'binary', 'hex');
   if (field === 'maxAgeMs' && value === Infinity) return ANY_AGE;
   if (Array.isArray(value)) return value.map((item) => plain(field, item));
   if (value instanceof Uint8Array) {
@@ -145,6 +148,12 @@ function withContact(fields: Json): Json {
 
 function confirmationOf(word: Json): Json {
   return word.better === undefined ? word : { ...word, better: withContact(word.better as Json) };
+}
+
+function withTokens(changes: BookChanges, from: BufferEncoding, to: BufferEncoding): BookChanges {
+  const convert = (token: string) => Buffer.from(token, from).toString(to);
+  const { book, added, removed } = changes;
+  return { ...changes, book: convert(book), added: added.map(convert), removed: removed.map(convert) };
 }
 
 function digestOf({ id, hash }: Json): Digest {

@@ -166,6 +166,24 @@ def share(value):
     return u32(value['number']) + u8(value['wantsSettled']) + id_list(value['ids'])
 
 
+def token(text):
+    return hashlib.sha256(id_bytes(text)).digest()[:12].hex()
+
+
+def tokens(values):
+    return u16(len(values)) + bytes.fromhex(''.join(values))
+
+
+def book(value):
+    return (bytes.fromhex(value['book']) + u48(value['edition']) + u48(value['number']) + u32(value['leaseMs'])
+            + u8(value['hasMore'] + 2 * value['ends']) + tokens(value['added']) + tokens(value['removed']))
+
+
+def pledged(value):
+    return (u48(value['edition']) + u32(value['listenedMs']) + u32(value['countedMs']) + u8(value['isFull'])
+            + u32(value['refusedMs']) + u16(len(value['refused'])) + b''.join(u16(index) for index in value['refused']))
+
+
 VERDICTS = ('granted', 'taken', 'yield', 'retry', 'abstains')
 UNSURE = ('joining', 'closing', 'unconfirmed')
 MAGIC = b'DSGV'
@@ -183,6 +201,8 @@ def frame(message, ending=NONE):
             ending = parts((5, message['arbiter'].encode()))
         if 'replicas' in message:
             ending = parts((7, u8(message['replicas'])))
+        if 'maxLeaseMs' in message:
+            ending = parts((8, u8(message['quorum'])), (10, u32(message['maxLeaseMs'])))
         return (u8(0x01) + MAGIC + u32(message['minVersion']) + u32(message['maxVersion']) + bytes.fromhex(message['nonce'])
                 + short(message['group'].encode()) + short(id_bytes(message.get('expectedId', ''))) + long(contact(message['contact'])) + ending)
     if kind == 'close':
@@ -204,6 +224,8 @@ def frame(message, ending=NONE):
             tagged.append((3, u32(message['poll']['lease']) + u32(message['poll']['number']) + id_list(message['poll']['ended'])))
         if 'suspect' in message:
             tagged.append((4, contacts16([message['suspect']])[2:]))
+        if 'book' in message:
+            tagged.append((6, book(message['book'])))
         if tagged:
             ending = parts(*tagged)
         return u8(0x10) + request_id + short(id_bytes(message['id'])) + ending
@@ -256,6 +278,8 @@ def frame(message, ending=NONE):
             ending = parts((3, u8(message['news']['isLeased']) + id_list(message['news']['changed'])))
         if 'heardMs' in message:
             ending = parts((4, u32(message['heardMs'])))
+        if 'pledged' in message:
+            ending = parts((5, pledged(message['pledged'])))
         return u8(0x90) + request_id + present + ending
     if kind == 'nodes':
         exact = u8(0)
@@ -603,6 +627,9 @@ def many(count):
     return [{'id': b64(u16(i))} for i in range(count)]
 
 
+BOOK = {'book': bytes(range(0x7a, 0x86)).hex(), 'edition': 2**40 + 1, 'number': 2, 'leaseMs': 5000, 'hasMore': False, 'ends': False,
+        'added': [], 'removed': []}
+PLEDGED = {'edition': BOOK['edition'], 'listenedMs': 60000, 'countedMs': 45000, 'isFull': False, 'refusedMs': 0, 'refused': []}
 EXTRA = [(32, b'\x01\x02'), (127, b'')]
 
 
@@ -715,6 +742,18 @@ def frames():
         ('NODES whose sets have no room for two announced contacts', {**NODES, 'setFull': [0, 511]}),
         ('NODES of a node that has just voted on a take-over', {**NODES, 'untouchedMs': 0}),
         ('PONG of the owner of a claim', {**PONG, 'contact': ACTOR, 'word': {**WORD, 'isOwner': True}}),
+        ('HELLO with a quorum and a longest lease', {**HELLO, 'quorum': 3, 'maxLeaseMs': 1200000}),
+        ('PING that begins a book with the id Zm9v', {**PING, 'book': {**BOOK, 'edition': 0, 'number': 1, 'added': [token('Zm9v')]}}),
+        ('PING that renews a book', {**PING, 'book': BOOK}),
+        ('PING that adds two names to a book, and removes one', {**PING, 'book': {
+            **BOOK, 'added': [token('Zg=='), token('Zm8=')], 'removed': [token('Zm9v')]}}),
+        ('PING that is filling a book', {**PING, 'book': {**BOOK, 'hasMore': True, 'added': [token('Zm9v')]}}),
+        ('PING that ends a book, with the highest edition and number', {**PING, 'book': {**BOOK, 'edition': 2**48 - 1, 'number': 2**48 - 1, 'ends': True}}),
+        ('PONG that pledges all names', {**PONG, 'pledged': PLEDGED}),
+        ('PONG that refuses two names of another book', {**PONG, 'pledged': {**PLEDGED, 'refusedMs': 3750, 'refused': [0, 249]}}),
+        ('PONG that has no room for a name', {**PONG, 'pledged': {**PLEDGED, 'isFull': True, 'refused': [0]}}),
+        ('PONG that has not renewed the book', {**PONG, 'pledged': {**PLEDGED, 'edition': 0, 'countedMs': 0}}),
+        ('PONG of a node that has listened for 50 days', {**PONG, 'pledged': {**PLEDGED, 'listenedMs': 2**32 - 1, 'countedMs': 2**32 - 1}}),
     ]
     unknown = parts((0x7f, b''), (0xff, b'\x00\x01\x02'))
     full = parts(*[(0x40 + tag, bytes(256)) for tag in range(16)])
@@ -733,7 +772,9 @@ def frames():
               ('a copy with a claim lease', EXACT, 'copy', {**COPY, 'leaseMs': 5000}, 4, copy(COPY) + claim_lease(5000)),
               ('closing', FIND, 'closing', {'withdrawsAll': True}, 14, u8(1)), ('unsure', NODES, 'unsure', 'closing', 11, u8(1)),
               ('has more', NODES, 'hasMore', True, 12, b''), ('withdrew all', NODES, 'withdrewAll', True, 14, b''),
-              ('resumes', FIND, 'resumes', True, 17, b''), ('untouched', NODES, 'untouchedMs', 60000, 15, u32(60000))]
+              ('resumes', FIND, 'resumes', True, 17, b''), ('untouched', NODES, 'untouchedMs', 60000, 15, u32(60000)),
+              ('longest lease', HELLO, 'maxLeaseMs', 5000, 10, u32(5000)), ('book', PING, 'book', BOOK, 6, book(BOOK)),
+              ('pledged', PONG, 'pledged', PLEDGED, 5, pledged(PLEDGED))]
     announcing = {**FIND, 'announced': [ACTOR, NODE]}
     lenient = [
         ('a copy with one byte in place of its claim lease', {**EXACT, 'copy': COPY}, frame(EXACT, parts((4, copy(COPY) + u8(7))))),
@@ -741,6 +782,7 @@ def frames():
         ('fewer claim leases than contacts', {**announcing, 'leases': [5000, 0]}, frame(announcing, parts((15, claim_lease(5000))))),
         ('more claim leases than contacts', {**announcing, 'leases': [5000, 5000]}, frame(announcing, parts((15, claim_lease(5000) * 3)))),
         ('an unknown reason to be unsure', {**NODES, 'unsure': 'joining'}, frame(NODES, parts((11, u8(3))))),
+        ('a book with unknown flags', {**PING, 'book': BOOK}, frame(PING, parts((6, book(BOOK)[:-5] + u8(0xfc) + tokens([]) * 2)))),
     ]
     return {
         'both': [{'name': what, 'message': message, 'hex': frame(message).hex()} for what, message in messages],
@@ -854,6 +896,14 @@ def bad_frames():
         ('NODES with an untouched time that is cut short', frame(NODES, parts((15, b'abc'))), 'BAD_FRAME', 'reply', 2),
         ('NODES that is unsure without a reason', frame(NODES, parts((11, b''))), 'BAD_FRAME', 'reply', 2),
         ('NODES with half an index of a contact that is taken over', frame(NODES, parts((13, u16(0) + u8(1)))), 'BAD_FRAME', 'reply', 2),
+        # The parts about pledges
+        ('HELLO with a longest lease that is cut short', frame(HELLO, parts((10, u16(5000)))), 'BAD_FRAME', 'other', None),
+        ('PING with a book that ends in its token', frame(PING, parts((6, book(BOOK)[:11]))), 'BAD_FRAME', 'request', 1),
+        ('PING with a book without its removed names', frame(PING, parts((6, book(BOOK)[:-2]))), 'BAD_FRAME', 'request', 1),
+        ('PING with a book that says 65,535 added names', frame(PING, parts((6, book(BOOK)[:-4] + u16(65535) + bytes(14)))), 'BAD_FRAME', 'request', 1),
+        ('PING with a book whose removed name is cut', frame(PING, parts((6, book({**BOOK, 'removed': [token('Zm9v')]})[:-1]))), 'BAD_FRAME', 'request', 1),
+        ('PONG with an empty part pledged', frame(PONG, parts((5, b''))), 'BAD_FRAME', 'reply', 1),
+        ('PONG that refuses fewer names than it says', frame(PONG, parts((5, pledged({**PLEDGED, 'refused': [0, 1]})[:-2]))), 'BAD_FRAME', 'reply', 1),
     ]
     return [{'name': what, 'hex': data.hex(), 'code': code, 'of': of, **({} if request_id is None else {'requestId': request_id})}
             for what, data, code, of, request_id in cases]
