@@ -1,0 +1,44 @@
+import { expect } from 'chai';
+import { keyOf } from '../../../src/base/id/key.js';
+import { limits } from '../../../src/base/limits.js';
+import { decode } from '../../../src/base/wire/decode.js';
+import { encode } from '../../../src/base/wire/encode.js';
+import { TOKENS_AT_ONCE, tokenOf } from '../../../src/base/wire/pledge-parts.js';
+
+const id = Buffer.from('foo');
+const token = tokenOf(keyOf(id));
+
+describe('the parts about pledges', () => {
+  it('name an id by the first 12 bytes of its SHA-256', () => {
+    expect(Buffer.from(token, 'binary').toString('hex')).to.equal('2c26b46b68ffc68ff99b453c');
+  });
+
+  it('fit the largest request into one frame with all bytes of extensions', () => {
+    const added = Array(TOKENS_AT_ONCE).fill(token);
+    const book = {
+      book: token,
+      edition: 1,
+      number: 1,
+      leaseMs: 5_000,
+      hasMore: true,
+      ends: false,
+      added,
+      removed: [],
+    };
+    const extra = [[64, new Uint8Array(limits.extensionBytes)]] as const;
+    expect(decode(encode({ type: 'ping', requestId: 1, id, book, extra }))).to.deep.include({ book });
+  });
+
+  it('do not make a node young again after 2^32 ms', () => {
+    const after = (ms: number) => ({
+      edition: 1,
+      listenedMs: ms,
+      countedMs: ms,
+      isFull: false,
+      refusedMs: 0,
+      refused: [],
+    });
+    const pong = decode(encode({ type: 'pong', requestId: 1, pledged: after(2 ** 32 + 5) }));
+    expect(pong).to.deep.include({ pledged: after(2 ** 32 - 1) });
+  });
+});
