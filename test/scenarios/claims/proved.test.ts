@@ -342,3 +342,22 @@ describe('claims at the proved level', () => {
       }));
   });
 });
+
+describe('a release that reaches no node', () => {
+  it('frees the name soon after the network is back, long before the lease ends', () =>
+    inGroup(
+      3,
+      async (group) => {
+        const claim = await claimAt(group, 'node-0');
+        const heal = group.cutOff('node-0');
+        group.breakLinks('node-0');
+        const released = claim.release().catch(() => {});
+        await group.runtime.sleep(3_000);
+        heal();
+        await released;
+        await group.runtime.sleep(6_000);
+        expect(await group.msOf(claimAt(group, 'node-1', { wait: true }))).to.be.below(1_000);
+      },
+      { maxLeaseMs: LONG_LEASE_MS },
+    ));
+});

@@ -36,6 +36,7 @@ interface Owned {
 /** While claims wait, all nodes are asked again after pauses that double between these two. */
 const FIRST_PAUSE_MS = 25;
 const LAST_PAUSE_MS = 800;
+const REMOVAL_RETRY_MS = 2_000;
 /** A claim begins only with this much of its lease left, so that it has the time to renew. */
 const LEAST_FRACTION_LEFT = 0.25;
 /** The shared start may lag by this fraction of the lease before single names are worth a look. */
@@ -56,6 +57,8 @@ export class Book {
   #lastNumber = 0;
   #pauseMs = FIRST_PAUSE_MS;
   #retry: Alarm | undefined;
+  #removalRetry: Alarm | undefined;
+  #removalRetriesLeft = 0;
   #hasEnded = false;
 
   constructor(deps: BookDeps, lease: LeaseTerms) {
@@ -125,6 +128,18 @@ export class Book {
     if (!this.#wanted.delete(name) && !this.#owned.delete(name)) return;
     this.#waiters.get(name)?.();
     for (const keeper of this.#keepers.all) keeper.remove(name);
+    this.#removalRetriesLeft = Math.ceil(this.lease.leaseMs / REMOVAL_RETRY_MS);
+    this.#retryRemovalsLater();
+  }
+
+  /** Until a node has heard of a removal, it keeps the next owner waiting. An empty book has no renewal to carry it. */
+  #retryRemovalsLater(): void {
+    this.#removalRetry ??= this.#deps.alarms.after(REMOVAL_RETRY_MS, () => {
+      this.#removalRetry = undefined;
+      const behind = this.#keepers.all.filter(({ hasRemovals }) => hasRemovals);
+      for (const keeper of behind) if (keeper.hasFailed) keeper.renew();
+      if (behind.length > 0 && --this.#removalRetriesLeft > 0) this.#retryRemovalsLater();
+    });
   }
 
   whyNotPledged(name: Token): string {

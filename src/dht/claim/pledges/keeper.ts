@@ -52,6 +52,11 @@ export class Keeper {
     this.#toAdd = new Set(deps.names());
   }
 
+  /** Whether the node may still pledge a name that the host has given up. */
+  get hasRemovals(): boolean {
+    return this.#toRemove.size > 0;
+  }
+
   lacks(name: Token): boolean {
     return this.#toAdd.has(name) || this.#refused.has(name);
   }
@@ -73,7 +78,9 @@ export class Keeper {
   }
 
   remove(name: Token): void {
-    const wasLacking = this.#toAdd.delete(name) || this.#refused.delete(name);
+    const wasLacking = this.lacks(name);
+    this.#toAdd.delete(name);
+    this.#refused.delete(name);
     if (this.#unconfirmed.delete(name) || !wasLacking) this.#toRemove.add(name);
     if (!this.hasFailed) void this.#sendAll();
   }
@@ -81,7 +88,6 @@ export class Keeper {
   /** Also asks again for the names that the node has refused. */
   renew(): void {
     for (const name of this.#refused) this.#toAdd.add(name);
-    this.#refused.clear();
     this.#isRenewalDue = true;
     void this.#sendAll();
   }
@@ -158,6 +164,7 @@ export class Keeper {
     for (const name of removed) this.#toRemove.delete(name);
     for (const [i, name] of added.entries()) {
       this.#unconfirmed.delete(name);
+      this.#refused.delete(name);
       if (this.#toAdd.delete(name) && refused.includes(i)) this.#refused.add(name);
     }
     this.receipt = { sentAt, receivedAt: this.#deps.now(), listenedMs, countedMs };
