@@ -40,6 +40,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   finds: () => import('../test/long-runs/find-faults/main.js'),
   actors: () => import('./claims/main.js'),
   owners: () => import('./owners/main.js'),
+  pledges: () => import('./pledges/main.js'),
   rooms: () => import('./actors/main.js'),
   steady: () => import('./steady/main.js'),
   production: () => import('../test/long-runs/owner-faults/main.js'),
