@@ -7,6 +7,8 @@ import { Fleet, LEASE_MS, PROVED, STYLES } from './fleet.js';
 import { claimDuring } from './new-claims.js';
 
 const NAMES_OF_CLIENT = 100;
+/** By default, a holder has room for about 50,000 contacts of one host. */
+const ROOMY = { ...PROVED, heldBytes: 256 * 2 ** 20 };
 
 /** Resolves to a function that counts the lost names. */
 async function own(owner: Disgover, count: number): Promise<() => number> {
@@ -21,11 +23,11 @@ export async function largeOwner(names: number, seed: number): Promise<Figure[]>
   const fleet = new Fleet(seed, 'replace', 3);
   const figures: Figure[] = [];
   await fleet.group.run(async (group) => {
-    await fleet.start(PROVED);
+    await fleet.start(ROOMY);
     const [owner, ...others] = fleet.hosts;
     const countLost = await own(group.get(owner as string), names);
     for (const [title, pair] of Object.entries({ two: others.slice(0, 2), 'two more': others.slice(2) })) {
-      const ms = await group.msOf(Promise.all(pair.map((host) => fleet.replace(host, PROVED))));
+      const ms = await group.msOf(Promise.all(pair.map((host) => fleet.replace(host, ROOMY))));
       figures.push({ name: `${title} nodes are replaced, and ready after`, value: ms / 1_000, unit: 's' });
     }
     await group.runtime.sleep(3 * LEASE_MS);

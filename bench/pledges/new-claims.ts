@@ -12,7 +12,11 @@ export interface ClaimCounts {
 }
 
 /** Claims at random nodes until `story` has ended. A claim whose own node closes is no failure. */
-export async function claimDuring({ group }: Fleet, story: Promise<void>, counts: ClaimCounts): Promise<void> {
+export async function claimDuring(
+  { group }: Fleet,
+  story: Promise<void>,
+  counts: ClaimCounts,
+): Promise<void> {
   const claimAt = async (node: Disgover, name: string) => {
     const startedAt = group.runtime.now();
     const claim = await node.claim({ name }, { leaseMs: LEASE_MS }).catch(() => undefined);
