@@ -66,15 +66,15 @@ export class Keeper {
   }
 
   lacksAnyOf(names: { has(name: Token): boolean }): boolean {
-    for (const lacking of [this.#toAdd, this.#refused])
-      for (const name of lacking) if (names.has(name)) return true;
+    for (const name of this.#toAdd) if (names.has(name)) return true;
+    for (const name of this.#refused) if (names.has(name)) return true;
     return false;
   }
 
   add(name: Token): void {
     if (this.#toRemove.delete(name)) this.#unconfirmed.add(name);
     this.#toAdd.add(name);
-    if (!this.hasFailed) void this.#sendAll();
+    if (!this.hasFailed) this.#wake();
   }
 
   remove(name: Token): void {
@@ -82,14 +82,14 @@ export class Keeper {
     this.#toAdd.delete(name);
     this.#refused.delete(name);
     if (this.#unconfirmed.delete(name) || !wasLacking) this.#toRemove.add(name);
-    if (!this.hasFailed) void this.#sendAll();
+    if (!this.hasFailed) this.#wake();
   }
 
   /** Also asks again for the names that the node has refused. */
   renew(): void {
     for (const name of this.#refused) this.#toAdd.add(name);
     this.#isRenewalDue = true;
-    void this.#sendAll();
+    this.#wake();
   }
 
   /** The book at the node is left to expire. */
@@ -112,8 +112,11 @@ export class Keeper {
     if (!this.hasFailed || this.#isSending) this.#deps.request(this.node, changes).catch(() => {});
   }
 
+  #wake(): void {
+    if (!this.#isSending) void this.#sendAll();
+  }
+
   async #sendAll(): Promise<void> {
-    if (this.#isSending) return;
     this.#isSending = true;
     // The changes of one turn share a request.
     await undefined;

@@ -19,14 +19,16 @@ export class Keepers {
   readonly #book: KeeperDeps;
   // By node id, so that no node counts twice. Bounded by `#candidates`, and by the keepers that still respond.
   readonly #byId = new Map<ContactId, Keeper>();
+  #all: readonly Keeper[] | undefined;
 
   constructor(deps: KeepersDeps, book: KeeperDeps) {
     this.#deps = deps;
     this.#book = book;
   }
 
-  get all(): Keeper[] {
-    return [...this.#byId.values()];
+  get all(): readonly Keeper[] {
+    this.#all ??= [...this.#byId.values()];
+    return this.#all;
   }
 
   /** Adds keepers until the quorum and the spares are there, or with `all`, every known node. */
@@ -72,12 +74,14 @@ export class Keepers {
   #add(node: EncodedContact): void {
     const keeper = new Keeper(node, this.#book);
     this.#byId.set(node.id, keeper);
+    this.#all = undefined;
     keeper.renew();
   }
 
   #drop(keeper: Keeper): void {
     keeper.stop();
     this.#byId.delete(keeper.node.id);
+    this.#all = undefined;
   }
 }
 

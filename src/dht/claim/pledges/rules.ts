@@ -94,8 +94,12 @@ export function leaseStartOf(
     const ms = isRenewal ? countedMs : Math.min(countedMs, listenedMs - maxLeaseMs);
     return { from: receivedAt - clockRatio * ms, to: sentAt };
   });
-  const hasQuorum = (instant: number) =>
-    spans.filter(({ from, to }) => from <= instant && instant <= to).length >= quorum;
-  const latestFirst = spans.map(({ to }) => to).sort((a, b) => b - a);
-  return latestFirst.slice(quorum - 1).find(hasQuorum) ?? NEVER;
+  let latest = NEVER;
+  for (const { to: instant } of spans) {
+    if (instant <= latest) continue;
+    let count = 0;
+    for (const { from, to } of spans) if (from <= instant && instant <= to) count++;
+    if (count >= quorum) latest = instant;
+  }
+  return latest;
 }
