@@ -13,16 +13,15 @@ import type { ElapsedClock } from '../../../base/runtime/elapsed-clock.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Pledged, Token } from '../../../base/wire/messages.js';
 import { NO_EDITION, TOKEN_BYTES, tokenOf } from '../../../base/wire/pledge-parts.js';
-import type { RpcClient } from '../../../net/rpc/client.js';
 import type { LeaseTerms } from '../lease-terms.js';
+import { BookRequests, type BookRequestsDeps } from './book-requests.js';
 import type { Changes, Keeper } from './keeper.js';
 import { Keepers, type KeepersDeps } from './keepers.js';
 import type { Ledger } from './ledger.js';
 import { leaseEndOf, leaseStartOf, NEVER, type Receipt, type Terms } from './rules.js';
 
-export interface BookDeps extends KeepersDeps {
+export interface BookDeps extends KeepersDeps, BookRequestsDeps {
   readonly alarms: Alarms;
-  readonly client: Pick<RpcClient, 'keepBook'>;
   readonly elapsed: ElapsedClock;
   readonly groupTerms: { readonly current: Terms } | undefined;
   readonly ledger: Pick<Ledger, 'apply'> | undefined;
@@ -50,6 +49,7 @@ export class Book {
   onReceipt: (() => void) | undefined;
   readonly #deps: BookDeps;
   readonly #keepers: Keepers;
+  readonly #requests: BookRequests;
   // One entry for each claim, running or won.
   readonly #wanted = new Set<Token>();
   readonly #owned = new Map<Token, Owned>();
@@ -64,6 +64,7 @@ export class Book {
   constructor(deps: BookDeps, lease: LeaseTerms) {
     this.#deps = deps;
     this.lease = lease;
+    this.#requests = new BookRequests(deps);
     const secret = deps.options.runtime.randomBytes(TOKEN_BYTES);
     this.#keepers = new Keepers(deps, {
       now: () => deps.elapsed.now(),
@@ -201,6 +202,7 @@ export class Book {
     const { quorum } = this.terms;
     if (which === 'enough' && this.#waiters.size === 0) this.#keepers.trim(quorum, this.#owned);
     this.#keepers.fill(quorum, which);
+    this.#requests.repeatStuck();
     for (const keeper of this.#keepers.all) keeper.renew();
   }
 
@@ -264,7 +266,7 @@ export class Book {
     node: EncodedContact,
     { book, edition, hasMore, ends, added, removed }: Changes,
   ): Promise<Pledged | undefined> {
-    const { self, ledger, client } = this.#deps;
+    const { self, ledger } = this.#deps;
     const number = ++this.#lastNumber;
     const changes = {
       book,
@@ -277,6 +279,6 @@ export class Book {
       removed,
     };
     const isLocal = ledger !== undefined && node.id === self.contact.id;
-    return isLocal ? Promise.resolve(ledger.apply(changes, node.id)) : client.keepBook(node, changes);
+    return isLocal ? Promise.resolve(ledger.apply(changes, node.id)) : this.#requests.send(node, changes);
   }
 }
