@@ -24,7 +24,10 @@ import type { Session } from '../net/session/session.js';
 
 export interface DispatcherDeps {
   readonly options: { readonly runtime: { now(): number } };
-  readonly routing: { storedContactOf(node: EncodedContact): EncodedContact | undefined };
+  readonly routing: {
+    storedContactOf(node: EncodedContact): EncodedContact | undefined;
+    checkNeighbours(): void;
+  };
   readonly liveness: Liveness;
   readonly self: { readonly contact: EncodedContact };
   readonly groupSize: Pick<GroupSize, 'onNodeAdded' | 'reportIfBelowQuorum'>;
@@ -74,6 +77,12 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     }
     this.#deps.indirectProbes.onFailure();
     peers.onFailed(target, error, askedAt);
+  }
+
+  /** The process was stopped for a while. Holders may have given up on it, and it may have missed goodbyes. */
+  onStalled(): void {
+    this.#deps.registrar.triggers.onStalled();
+    this.#deps.routing.checkNeighbours();
   }
 
   onTick(): void {

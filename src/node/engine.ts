@@ -82,7 +82,7 @@ export class Engine extends WithOptions {
   readonly unreachable = new Quarantine(limits.unreachableDecayMs);
   readonly liveness = new Liveness(this.options.runtime);
   readonly self = new OwnNode(this.options);
-  readonly alarms: Alarms = new Alarms(this.options.runtime, () => this.registrar.triggers.onStalled());
+  readonly alarms: Alarms = new Alarms(this.options.runtime, () => this.dispatcher.onStalled());
   readonly reports: Reports = new Reports(this);
   readonly peerReports: PeerReports = new PeerReports(this);
   /** Limits the batches of announced contacts that one turn of the event loop stores. */

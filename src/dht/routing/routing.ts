@@ -300,6 +300,11 @@ export class Routing implements CheckedTable {
     if (this.#replacements.countInBucketOf(entry.key) > 0) this.#checkLeastRecentlySeen(entry.bucket);
   }
 
+  /** Pings the k closest nodes, so that those which have left are no longer named to others. */
+  checkNeighbours(): void {
+    for (const node of this.closest(this.#deps.own, this.#deps.k)) this.#checks.queueLivenessCheck(node);
+  }
+
   #checkLeastRecentlySeen(bucket: number): void {
     const [oldest] = this.#table.entriesOf(bucket);
     if (oldest === undefined || this.#hasRespondedRecently(oldest.contact)) return;

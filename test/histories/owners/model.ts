@@ -247,11 +247,12 @@ export class Model {
       : undefined;
   }
 
-  /** Whether a running node was absent when the process stopped, and can get no proof of that exit afterwards. */
+  /** Whether a running node was cut off when the process stopped, and can get no proof of that exit afterwards. */
   #hasLeftUnnoticed({ stoppedAt, isClientOnly }: Host): boolean {
     if (!this.#group.hidesExits || isClientOnly || stoppedAt === Infinity) return false;
-    const wasAbsent = (host: Host) => longAbsencesOf(host, stoppedAt).some(({ from }) => from <= stoppedAt);
-    return this.hosts.filter(isRunning).some(wasAbsent);
+    const wasCutOff = (host: Host) =>
+      longAbsencesOf(host, stoppedAt).some(({ type, from }) => type === 'cut' && from <= stoppedAt);
+    return this.hosts.filter(isRunning).some(wasCutOff);
   }
 
   /** Whether a process has been busy, paused or cut off at `since` or later. */
