@@ -22,7 +22,7 @@ import type { ClaimResult } from './ownerships.js';
 
 export type WaitingDeps = AskingDeps &
   Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> & {
-    readonly claims: Pick<Claims, 'claim' | 'ownerships'>;
+    readonly claims: Pick<Claims, 'claim' | 'ownerships' | 'whyUndecided'>;
     readonly roundTrip: { fewMs(count: number): number };
     readonly watches: Pick<Watches, 'watch'>;
   };
@@ -48,8 +48,11 @@ export function claimWhenFree(
   { timeoutMs, signal, ...claimOptions }: ClaimOptions,
   nodeClosed: Abortable,
 ): Promise<ClaimResult> {
-  const reason = () =>
-    new DisgoverError('CLAIM_UNDECIDED', `this node has not got ${quoteId(contact.id)} in ${timeoutMs} ms`);
+  const reason = () => {
+    const why = deps.claims.whyUndecided(contact.id);
+    const detail = `this node has not got ${quoteId(contact.id)} in ${timeoutMs} ms`;
+    return new DisgoverError('CLAIM_UNDECIDED', why === undefined ? detail : `${detail}: ${why}`);
+  };
   return withTimeout({ timers: deps.alarms, ms: timeoutMs, signal, reason }, (stop) => {
     const removeCloseListener = onAbort(nodeClosed, () => stop.abort(nodeClosed.reason));
     return claimUntilWon(deps, contact, claimOptions, stop.toSignal()).finally(removeCloseListener);

@@ -361,3 +361,19 @@ describe('a release that reaches no node', () => {
       { maxLeaseMs: LONG_LEASE_MS },
     ));
 });
+
+describe('a waiting client whose lease the nodes refuse', () => {
+  it('keeps no other node from the name, and is told why it waits @slow', () =>
+    inGroup(4, async (group) => {
+      const client = await group.start('client', ['node-0'], { listen: false, maxLeaseMs: 2 * LEASE_MS });
+      const hosts = hostRange(0, 4);
+      const reasons = hosts.map((name) =>
+        whyUndecided(client.claim({ name }, { wait: true, timeoutMs: 40_000 })),
+      );
+      const reason = await whyUndecided(client.claim({ name: 'free' }, { wait: true, timeoutMs: 6_000 }));
+      expect(reason).to.include('raise their maxLeaseMs');
+      const claims = await Promise.all(hosts.map((name) => group.get(name).claim({ name })));
+      expect(claims.map(({ isMine }) => isMine)).to.deep.equal([true, true, true, true]);
+      await Promise.all(reasons);
+    }));
+});

@@ -143,14 +143,20 @@ export class Book {
     });
   }
 
+  /** Whether so many nodes refuse this book's lease, or have no room, that no new name can get a quorum. */
+  get isTurnedAway(): boolean {
+    const keepers = this.#keepers.all;
+    const refusing = keepers.filter(({ response }) => response?.isFull || response?.edition === NO_EDITION);
+    return refusing.length > 0 && keepers.length - refusing.length < this.terms.quorum;
+  }
+
   whyNotPledged(name: Token): string {
     const { quorum, maxLeaseMs } = this.terms;
     const keepers = this.#keepers.all;
     if (keepers.some((keeper) => keeper.response?.isFull && keeper.lacks(name)))
       return 'nodes have no room for its pledge: raise their heldBytes';
     if (keepers.some((keeper) => keeper.hasRefused(name))) return 'it is still pledged to another process';
-    const refusing = keepers.filter(({ response }) => response?.edition === NO_EDITION).length;
-    if (refusing > 0 && keepers.length - refusing < quorum)
+    if (this.isTurnedAway)
       return `nodes refuse a lease of ${this.lease.leaseMs} ms: raise their maxLeaseMs first`;
     if (keepers.filter(({ hasFailed, receipt }) => receipt && !hasFailed).length < quorum)
       return `fewer nodes respond than quorum: ${quorum}`;
