@@ -18,6 +18,9 @@ export function readConfig(env: NodeJS.ProcessEnv) {
   const ip = required('HOST_IP');
   const port = integer('PORT', 8080);
   const leaseMs = integer('LEASE_MS', 10_000);
+  // Five hosts with a quorum of four survive one failure, and leave room for two more hosts in a deploy.
+  const [hosts, quorum] = [integer('HOSTS', 5), integer('QUORUM', 4)];
+  if (quorum > hosts) throw new Error(`QUORUM must be at most the ${hosts} HOSTS, got ${quorum}`);
   return {
     ip,
     port,
@@ -27,9 +30,8 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     group: required('GROUP'),
     secretFile: required('SECRET_FILE'),
     seeds: seedsOfEnvironment({ DISGOVER_SEEDS: required('SEEDS') }),
-    // Five hosts with a quorum of four survive one failure, and leave room for two more hosts in a deploy.
-    hosts: integer('HOSTS', 5),
-    quorum: integer('QUORUM', 4),
+    hosts,
+    quorum,
     leaseMs,
     // With the quorum, this rules out two owners. 0 turns it off, so that a host for development need not wait.
     maxLeaseMs: integer('MAX_LEASE_MS', leaseMs),

@@ -31,7 +31,9 @@ export interface GroupSizeDeps {
   readonly reports: Pick<Reporter, 'raise'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes'>;
   readonly quorum: Pick<Quorum, 'ping'>;
-  readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
+  readonly groupTerms:
+    | { readonly doAllPledge: boolean; readonly current: { readonly quorum: number } }
+    | undefined;
 }
 
 /** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
@@ -85,9 +87,10 @@ export class GroupSize {
 
   /** A claim with `wait` never rejects, so without this a job could run nowhere unnoticed. */
   reportIfBelowQuorum(): void {
-    const { options, self, routing, reports } = this.#deps;
-    const { quorum = 0 } = options;
-    const lasts = () => this.#knownCount < quorum;
+    const { options, self, routing, reports, groupTerms } = this.#deps;
+    const quorumInUse = () => (groupTerms?.current ?? options).quorum ?? 0;
+    const quorum = quorumInUse();
+    const lasts = () => this.#knownCount < quorumInUse();
     // The table of a client-only node is incomplete. Its undecided claims are reported instead.
     if (self.isClientOnly || !lasts()) return;
     const detail = `fewer nodes respond than quorum: ${quorum}, so no claims or actors run here: start more nodes, or check the network`;

@@ -221,7 +221,10 @@ export class LookupRunner {
     const target = 'key' in query.target ? query.target.key : keyOf(query.target.id);
     let lookup = this.#createLookup(target, options);
     const reason = () =>
-      new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, ${lookup.requests} asked, ${lookup.answers} answered`);
+      new DisgoverError(
+        'LOOKUP_TIMEOUT',
+        `${Math.max(0, ms)} ms, ${lookup.requests} asked, ${lookup.answers} answered`,
+      );
     return await withTimeout({ timers: this.#deps.alarms, ms, signal, reason }, async (stop) => {
       this.#activeLookups.add(stop);
       let freeSlot = () => {};

@@ -33,6 +33,14 @@ describe("a peer's larger quorum", () => {
       expect(await outcomeAt(group)).to.deep.equal({ claim: true, warns: true });
     }));
 
+  it('is reported as missing once the peer has crashed', () =>
+    afterMeeting(async (group) => {
+      group.kill('strict');
+      await group.runtime.sleep(40_000);
+      const { warnings } = group.get('node-0').snapshot();
+      expect(warnings.find(({ condition }) => condition === 'belowQuorum')?.message).to.include('quorum: 3');
+    }));
+
   it('ends when the peer says goodbye', () =>
     afterMeeting(async (group) => {
       await group.take('strict').close();

@@ -78,7 +78,7 @@ export class GroupTerms {
     liveness.track(peer.node);
     const theirs = textOf(peer);
     const effect =
-      peer.maxLeaseMs === 0 ? 'so claims are not proved yet' : 'so this node uses the larger values';
+      peer.maxLeaseMs === 0 ? 'so claims are not proved yet' : 'so claims may need more nodes or more time';
     const detail = `a peer has ${theirs}, and this node ${textOf(this.#own)}, ${effect}: start all with the same values`;
     reports.raise({
       name: 'unproved',
