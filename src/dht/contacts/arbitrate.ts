@@ -116,8 +116,8 @@ export class Arbitration {
    * arbiter may describe one server, such as one with a `union` of tags.
    */
   outlivesHost(contact: EncodedContact): boolean {
-    const description = descriptionOf(this.#stateFor(contact.id).arbiter);
-    return description?.startsWith('g-set ') === true && this.isGrowOnlySet(contact);
+    const { arbiter, mayMerge } = this.#stateFor(contact.id);
+    return mayMerge && descriptionOf(arbiter)?.startsWith('g-set ') === true && this.isGrowOnlySet(contact);
   }
 
   /**

@@ -94,8 +94,8 @@ export class Screening {
     if (copy.isMerge) return undefined;
     if (takenOver.find(copy) !== undefined) return 'ended';
     const { contact } = copy;
-    const staleness = deadHosts.hasHostOf(contact) ? 'ended' : this.#stalenessFromExtensions(contact);
-    return staleness && this.#deps.arbitration.outlivesHost(contact) ? undefined : staleness;
+    if (this.#deps.arbitration.outlivesHost(contact)) return undefined;
+    return deadHosts.hasHostOf(contact) ? 'ended' : this.#stalenessFromExtensions(contact);
   }
 
   /**
@@ -138,9 +138,9 @@ export class Screening {
   /** Asks the node's plugins (`extensions`), such as the cluster, whether the contact is out of date. */
   #stalenessFromExtensions(contact: EncodedContact): Staleness | undefined {
     const { extensions, arbitration, self } = this.#deps;
-    if (extensions === undefined || extensions.isEmpty) return undefined;
+    if (extensions === undefined || extensions.isEmpty || arbitration.isLeasedSet(contact)) return undefined;
     const staleness = extensions.stalenessOf(contact);
-    if (staleness === undefined || arbitration.isLeasedSet(contact)) return undefined;
+    if (staleness === undefined) return undefined;
     if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
     // The contact has this node's address, so our own registrations show whether it is current.
     const isRegistered = this.#stores.registrations.get(contact.id)?.equals(contact);
