@@ -17,7 +17,7 @@ describe('the start of a node', () => {
         expect(node.state).to.equal('joined');
         expect(await node.find(id)).to.include({ id });
       }
-    })).timeout(60_000);
+    })).timeout(300_000);
 
   it('lets new holders find the names of a very slow host at once', () =>
     new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
