@@ -36,7 +36,10 @@ interface Side {
 export interface Seat {
   listensSince: number;
   forgotAt: number;
-  /** Who has the name. It is in the host's latest edition, unless `earlierExpiresAt` gives the expiry of an earlier one. */
+  /**
+   * The host to which this node has pledged the name. `earlierExpiresAt` is set if the name is in an earlier edition of
+   * that host's book, and says when that edition expires.
+   */
   pledge: { readonly host: Host; readonly earlierExpiresAt?: number } | undefined;
   readonly sides: readonly [Side, Side];
 }

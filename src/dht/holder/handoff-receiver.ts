@@ -1,5 +1,6 @@
 // Receives copies from other holders, and stores each one only after its host has confirmed it. A copy
 // that is still waiting is not served, but it keeps this node from saying "not found" or granting a claim.
+// The merge of a set has no host, and goes to `handed-merges.ts` instead.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';

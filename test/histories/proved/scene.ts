@@ -126,7 +126,7 @@ export class ProvedScene extends Scene<ProvedHistory, Host> {
     return new Promise((resolve) => process.setTimer(ms, resolve));
   }
 
-  /** For a call that a fault may fail. The model judges only who owns the jobs. */
+  /** Awaits a call that may reject during a fault. A `DisgoverError` is only traced, and any other error fails the history. */
   async mayFail(host: Host, call: Promise<unknown>): Promise<void> {
     await call.catch((error) => {
       if (error instanceof DisgoverError) this.trace(host, `a call fails: ${error.message}`);

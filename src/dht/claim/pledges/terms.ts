@@ -3,7 +3,8 @@
 // connection ends that, since the node may be running behind a firewall.
 //
 // A larger quorum counts only as far as the group can have grown. At most 2M - 1 nodes have our M, so with d others that
-// have a larger one, M + ⌈d / 2⌉ is still a majority of all. One peer with a mistyped value thus cannot end every lease.
+// have a larger one, M + ⌈d / 2⌉ is still a majority of all. So one peer with a mistyped value raises our quorum by only
+// one, which a group with a spare node can still reach.
 
 import type { Reporter } from '../../../base/conditions.js';
 import { DisgoverError } from '../../../base/errors.js';
