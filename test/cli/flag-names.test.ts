@@ -12,6 +12,7 @@ describe('inFlags', () => {
     ['BAD_OPTION: group must be a name', 'BAD_OPTION: --group must be a name'],
     ['DIAL_FAILED: see the option `advertise`', 'DIAL_FAILED: see --advertise'],
     ['KEY_FILE_UNREADABLE: "/etc/tls.key"', 'KEY_FILE_UNREADABLE: "/etc/tls.key"'],
+    ['QUORUM_MISMATCH: a peer has maxLeaseMs: 2500', 'QUORUM_MISMATCH: a peer has --max-lease: 2.5s'],
     ['LINK_LOST: said by the peer', 'LINK_LOST: said by the peer'],
   ];
   for (const [message, told] of cases) {
