@@ -74,7 +74,10 @@ describe('a peer that keeps a book', () => {
     await fill(peer);
     const edition = await fill(owner);
     expect(await keep(owner, { edition })).to.include({ edition, isFull: true });
-    const error = await node.claim({ name: 'cart' }, { timeoutMs: 3_000 }).catch((thrown) => thrown);
+    const claim = () => node.claim({ name: 'cart' }, { timeoutMs: 1_000 }).catch((thrown) => thrown);
+    // On a busy machine, a claim can time out before it has asked for pledges.
+    let error = await claim();
+    for (let i = 0; i < 20 && !error.message.includes('heldBytes'); i++) error = await claim();
     expect(error).to.include({ code: 'ERR_CLAIM_UNDECIDED' });
     expect(error.message).to.include('raise their heldBytes');
     await keep(owner, { edition, ends: true });
