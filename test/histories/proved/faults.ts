@@ -132,6 +132,19 @@ export const faults: Record<Fault, (aim: Aim) => Promise<unknown>> = {
     );
   },
 
+  /**
+   * The owner's last responses arrive long after the nodes have begun to count its lease. Its round trips grow by steps,
+   * because it would give up on a response that is suddenly late.
+   */
+  async 'slow, then cut'(aim) {
+    const { scene, choose, owner, others } = aim;
+    const { leaseMs } = owner;
+    scene.note(owner, `has round trips that grow to ${0.4 * leaseMs} ms`);
+    for (const fraction of [0.08, 0.14, 0.2, 0.28, 0.4])
+      await lasting(aim, leaseMs * choose([0.7, 0.9]), scene.slowDown(owner.machine, fraction * leaseMs));
+    await Promise.all([cut(aim, [owner], 1.5 * leaseMs), register(aim, others[0], 1.5 * leaseMs)]);
+  },
+
   /** The machine wakes before its network does. */
   sleep(aim) {
     const { owner, choose } = aim;

@@ -10,6 +10,7 @@ const FAULTS = {
   pause: 1,
   'pause many': 1,
   slow: 1,
+  'slow, then cut': 1,
   sleep: 2,
   restart: 1,
   'restart behind a cut': 3,
