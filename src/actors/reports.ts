@@ -31,12 +31,12 @@ export class Reports {
   }
 
   onActivated(name: string): void {
-    this.#node.record('actorStarted', undefined, () => this.#fieldsOf(name));
+    this.#record('actorStarted', undefined, () => this.#fieldsOf(name));
     this.#emit('activated', { name });
   }
 
   onDeactivated(name: string, reason: StopReason): void {
-    this.#node.record('actorStopped', reason, () => this.#fieldsOf(name));
+    this.#record('actorStopped', reason, () => this.#fieldsOf(name));
     this.#emit('deactivated', { name, reason });
   }
 
@@ -45,7 +45,7 @@ export class Reports {
     const fields = { ...this.#fieldsOf(name), during };
     const isOurs = error instanceof DisgoverError;
     const code = isOurs ? error.fault : 'ACTOR_FAILED';
-    this.#node.record('actorFailed', during, () => ({ ...fields, err: error }));
+    this.#record('actorFailed', during, () => ({ ...fields, err: error }));
     // A drained host turns sockets away in every deploy.
     if (code !== 'CLOSED' || during !== 'route')
       this.#node.raise({
@@ -81,6 +81,10 @@ export class Reports {
       warning: new DisgoverError('BUSY', detail),
       fields: this.#fieldsOf(''),
     });
+  }
+
+  #record(counter: string, code: string | undefined, fieldsOf: () => object): void {
+    this.#node.record(counter, code, fieldsOf, { prefix: this.#prefix });
   }
 
   #raise(condition: Condition): void {

@@ -22,6 +22,7 @@ export type ConditionName =
   | 'certificateExpiring'
   | 'actorFailing'
   | 'deactivateHanging'
+  | 'urlUnreachable'
   | 'actorsFull';
 
 export interface Condition {
@@ -50,6 +51,6 @@ export interface Reporter {
   /** Call it at each occurrence. Returns whether this one was logged. */
   raise(condition: Condition): boolean;
   /** Counts a single event, such as a failed call, and logs it at the level `debug`. */
-  record(counter: string, code: string | undefined, fieldsOf: () => object): void;
+  record(counter: string, code: string | undefined, fieldsOf: () => object, scope?: { prefix: string }): void;
   onListenerError(event: string, cause: unknown): void;
 }
