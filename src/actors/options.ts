@@ -10,7 +10,7 @@ import { mistakeInTls } from './http/tls-mistakes.js';
 import type { ActorsOptions } from './types.js';
 
 const NAMES = [
-  ...(['prefix', 'url', 'activate', 'deactivate', 'data', 'tls', 'trustProxy'] as const),
+  ...(['prefix', 'url', 'activate', 'deactivate', 'refusal', 'data', 'tls', 'trustProxy'] as const),
   ...(['idleMs', 'leaseMs', 'timeoutMs', 'graceMs', 'maxWaiting', 'maxActors'] as const),
 ] satisfies (keyof ActorsOptions<unknown>)[];
 
@@ -38,6 +38,7 @@ export function settingsOf<Actor>(
     throw badValue('actors: prefix', 'a string such as "room/"', prefix);
   if (typeof activate !== 'function') throw badValue('actors: activate', 'a function', activate);
   checkType('deactivate', deactivate, 'function');
+  checkType('refusal', options.refusal, 'function');
   if (typeName(data) !== 'object' || 'url' in data)
     throw badValue('actors: data', 'an object without "url"', data);
   if (typeName(tls) !== 'object') throw badValue('actors: tls', 'an object', tls);
@@ -60,6 +61,7 @@ export function settingsOf<Actor>(
     tls,
     tlsMistake: options.tls && mistakeInTls(tls),
     trustProxy: typeof trustProxy === 'function' ? trustProxy : () => trustProxy,
+    refusal: options.refusal?.bind(options),
     idleMs,
     leaseMs,
     timeoutMs,

@@ -24,6 +24,11 @@ export interface ActorsOptions<Actor, Data extends object = object> {
   activate(name: string, context: ActivateContext): Actor | PromiseLike<Actor>;
   /** Stops an actor. Unless the name is lost, no host can start the actor again until this has ended. */
   deactivate?(actor: Actor, context: { readonly name: string; readonly reason: StopReason }): unknown;
+  /**
+   * Gives headers and a body to each response that this host sends by itself, such as a 503 or a status from `nameOf`.
+   * Your middleware never sees those, so add CORS headers here. It must not be async.
+   */
+  refusal?(request: RequestHead, refusal: Refusal): ResponseContent | undefined;
   /** An actor stops after this time without a running call or an open socket. Default 60000. `Infinity`: never. */
   readonly idleMs?: number | undefined;
   /**
@@ -62,7 +67,7 @@ export interface ActorEvents {
   /** One of your functions has thrown, or a request could not be brought to its actor (`route`). */
   failed: {
     readonly name: string;
-    readonly during: 'activate' | 'deactivate' | 'handle' | 'nameOf' | 'route';
+    readonly during: 'activate' | 'deactivate' | 'handle' | 'nameOf' | 'refusal' | 'route';
     readonly error: unknown;
   };
 }
@@ -102,14 +107,27 @@ export interface RequestHead extends HttpRequest {
   readonly headers: { readonly [name: string]: string | string[] | undefined };
 }
 
+/** A response that a host is about to send in place of an actor's. */
+export interface Refusal {
+  readonly status: number;
+  /** The default body: an error code such as `ERR_BUSY`, or a short phrase. It is safe to show to any client. */
+  readonly message: string;
+}
+
+export interface ResponseContent {
+  /** A header with the value `undefined` is left out. The host sets `Content-Length` itself. */
+  readonly headers?: Readonly<Record<string, string | string[] | undefined>> | undefined;
+  readonly body?: string | Uint8Array | undefined;
+}
+
 /** Where a request goes. */
 export type Destination =
   /** To this actor, which is started if it runs nowhere. */
   | string
   /** With `start: false`, a request for an actor that runs nowhere gets the status 404. */
   | { readonly name: string; readonly start?: boolean | undefined }
-  /** Nowhere: the client gets this status, from 300 to 599. */
-  | { readonly status: number; readonly headers?: Readonly<Record<string, string | string[]>> | undefined }
+  /** Nowhere: the client gets this status, from 300 to 599, or 204 for a preflight. */
+  | ({ readonly status: number } & ResponseContent)
   /** To the application at this host, without an actor. */
   | undefined
   | null;

@@ -1,15 +1,7 @@
 // Takes the requests and upgrades of a server before any of its listeners, which would otherwise run at whichever host
 // the client has reached. All kinds of actor on a server share one interceptor.
 
-import {
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-  type Server,
-  type ServerResponse,
-  STATUS_CODES,
-  validateHeaderName,
-  validateHeaderValue,
-} from 'node:http';
+import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../../base/errors.js';
@@ -18,12 +10,12 @@ import { type Emit, ServerEvents } from '../../io/sockets/server-events.js';
 import type { Settings } from '../options.js';
 import type { Reports } from '../reports.js';
 import { failActiveSpan } from '../spans.js';
-import type { Destination } from '../types.js';
+import type { Destination, Refusal } from '../types.js';
 import { isForKey, namesActor } from './called-actor.js';
 import { emitWebSockets } from './gateway.js';
 import { type Incoming, IncomingRequest } from './incoming.js';
 import { destroySoon, IncomingUpgrade } from './incoming-upgrade.js';
-import { refuse } from './refuse.js';
+import { type Content, checkedContent, refuse } from './refuse.js';
 import { closeAfter, misdirect, type Router, spanOf } from './router.js';
 
 export interface Attachment {
@@ -140,13 +132,14 @@ function askInTurn(attachments: readonly Attachment[], arrival: Arrival): void {
 }
 
 /** A listener throws here if it calls `actorOf`, for a path that a client has chosen. That must not end the process. */
-function serveWithoutActor({ reports, runtime }: Attachment, arrival: Arrival): void {
+function serveWithoutActor(attachment: Attachment, arrival: Arrival): void {
+  const { reports, runtime } = attachment;
   try {
     arrival.emit();
   } catch (error) {
     reports.fail('', 'handle', error);
     failActiveSpan(error);
-    refuse(arrival.incoming(runtime), 500, 'the request has failed');
+    refuse(attachment, arrival.incoming(runtime), { status: 500, message: 'the request has failed' });
   }
 }
 
@@ -154,29 +147,20 @@ function follow(destination: NonNullable<Destination>, attachment: Attachment, a
   const { router, runtime } = attachment;
   const incoming = arrival.incoming(runtime);
   if (typeof destination === 'string') return void router.route(destination, incoming, arrival.emit);
-  const { name, start, status, headers } = destination as Record<string, unknown>;
-  if (typeof status === 'number' && status >= 300 && status < 600)
+  const { name, start, status, headers, body } = destination as Record<string, unknown>;
+  if (typeof status === 'number' && (status === 204 || (status >= 300 && status < 600)))
     return turnAway(incoming, attachment, {
       status,
-      text: STATUS_CODES[status] ?? '',
-      headers: checkedHeaders(headers),
+      message: STATUS_CODES[status] ?? '',
+      // Of a `Response`, as libraries for authentication return it, only the status and the headers are used.
+      content: checkedContent(
+        'nameOf',
+        body === null || body instanceof ReadableStream ? { headers } : { headers, body },
+      ),
     });
   if (typeof name === 'string') return void router.route(name, incoming, arrival.emit, start !== false);
   const detail = `actors: nameOf must return a name, { name }, { status } or nothing, got ${shown(destination)}`;
   onThrown(new DisgoverError('BAD_OPTION', detail), attachment, arrival);
-}
-
-/** @throws the errors of `node:http`, since `refuse` could only close the connection. */
-function checkedHeaders(given: unknown = {}): OutgoingHttpHeaders {
-  const headers: OutgoingHttpHeaders =
-    given instanceof Headers
-      ? { ...Object.fromEntries(given), 'set-cookie': given.getSetCookie() }
-      : Object(given);
-  for (const [name, value] of Object.entries(headers)) {
-    validateHeaderName(name);
-    validateHeaderValue(name, value as string);
-  }
-  return headers;
 }
 
 function onThrown(error: unknown, attachment: Attachment, arrival: Arrival): void {
@@ -184,27 +168,22 @@ function onThrown(error: unknown, attachment: Attachment, arrival: Arrival): voi
   const incoming = arrival.incoming(runtime);
   // `decodeURIComponent` and `new URL` throw these for what a client has sent.
   const isBadPath = error instanceof URIError || (error as { code?: unknown })?.code === 'ERR_INVALID_URL';
-  if (isBadPath) return turnAway(incoming, attachment, { status: 400, text: 'ERR_BAD_ID' });
+  if (isBadPath) return turnAway(incoming, attachment, { status: 400, message: 'ERR_BAD_ID' });
   reports.fail('', 'nameOf', error);
-  turnAway(incoming, attachment, { status: 500, text: 'the request could not be routed', error });
+  turnAway(incoming, attachment, { status: 500, message: 'the request could not be routed', error });
 }
 
 /** Refuses a request for which `nameOf` has named no actor. */
 function turnAway(
   incoming: Incoming,
-  { settings }: Attachment,
-  {
-    status,
-    text,
-    headers,
-    error,
-  }: { status: number; text: string; headers?: OutgoingHttpHeaders; error?: unknown },
+  attachment: Attachment,
+  { status, message, content, error }: Refusal & { content?: Content; error?: unknown },
 ): void {
-  const span = spanOf(incoming, settings, '');
+  const span = spanOf(incoming, attachment.settings, '');
   span?.setStatusCode(status);
   if (error !== undefined) span?.fail(error);
   span?.end();
-  refuse(incoming, status, text, headers);
+  refuse(attachment, incoming, { status, message }, content);
 }
 
 function isPromiseLike(value: unknown): value is PromiseLike<Destination> {

@@ -18,7 +18,6 @@ import { type Incoming, RequestParts } from './incoming.js';
 
 /** How long a client gets to close its side of a socket. What it has sent until then still reaches the actor. */
 const CLOSE_MS = 250;
-const UNAVAILABLE = 'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n';
 const BODY_POLL_MS = 10;
 
 /** On Node.js 26, the socket of an upgrade with a body is a plain stream, without the method of this name. */
@@ -32,6 +31,8 @@ export class IncomingUpgrade extends RequestParts implements Incoming {
   readonly hasOpenExpectation = false;
   readonly socket: Duplex;
   readonly closed: Promise<unknown>;
+  /** Responds to the handshake, if that is still open at `end`. */
+  refuse: ((incoming: Incoming) => void) | undefined;
   /** The bytes after the request that the server has already read. */
   readonly #firstBytes: Uint8Array;
   /** Whether the server has left any body in the socket. */
@@ -76,7 +77,7 @@ export class IncomingUpgrade extends RequestParts implements Incoming {
 
   /** An upgrade that still waits gets a status, so that a proxy or the client tries another host. */
   end(): void {
-    if (!this.isAnswered && this.socket.writable) this.socket.write(UNAVAILABLE);
+    if (!this.isAnswered && this.socket.writable) this.refuse?.(this);
     this.socket.end();
     this.#runtime.setTimer(CLOSE_MS, () => this.destroy());
   }
