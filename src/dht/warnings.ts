@@ -2,7 +2,7 @@
 // throws, may have lost contacts, so it stays listed until the node closes.
 //
 // Invariant: each warning is announced once, and each condition's end once, however often they occur in between. So the
-// log does not grow with traffic.
+// log does not grow with traffic. The exception is `isAnnouncedEachTime`.
 
 import type { Condition, ConditionName } from '../base/conditions.js';
 import type { ErrorCode } from '../base/errors.js';
@@ -24,6 +24,10 @@ export interface Warning {
 export interface Problem extends Omit<Condition, 'name' | 'level'> {
   readonly name?: ConditionName;
   readonly level?: 'error' | 'info';
+  /** Whether `afterMs` delays only the announcement, and not its place in the list. */
+  readonly isListedAtOnce?: boolean;
+  /** For occurrences that each matter, and that traffic cannot multiply, such as pauses of the process. */
+  readonly isAnnouncedEachTime?: boolean;
 }
 
 export interface WarningsDeps {
@@ -60,7 +64,7 @@ export class Warnings {
   get all(): readonly Warning[] {
     this.#review();
     return [...this.#entries.values()]
-      .filter(({ hasBegun }) => hasBegun)
+      .filter(({ hasBegun, problem }) => hasBegun || problem.isListedAtOnce)
       .map(({ problem: { warning, name }, count }) => ({
         code: warning.code,
         message: warning.message,
@@ -77,6 +81,7 @@ export class Warnings {
     const known = this.#entries.get(key);
     if (known === undefined && !this.#hasRoomFor(problem)) return false;
     const entry = known ?? { problem, since: now, lastAt: now, count: 0, hasBegun: false };
+    if (problem.isAnnouncedEachTime) entry.hasBegun = false;
     if (!entry.hasBegun) entry.problem = problem;
     entry.lastAt = now;
     entry.count++;

@@ -26,6 +26,7 @@ import type { Alarm } from '../../base/runtime/alarms.js';
 import { CLOCK_RATIO, type ElapsedClock } from '../../base/runtime/elapsed-clock.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { processOf } from '../../base/wire/addresses.js';
+import type { Reports } from '../reports.js';
 import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
 import type { LossCause } from './losses.js';
 import type { Book } from './pledges/book.js';
@@ -35,7 +36,7 @@ import { Witnesses, type WitnessesDeps } from './witnesses.js';
 
 export type LeasesDeps = ResumptionDeps &
   WitnessesDeps & {
-    readonly reports: Reporter;
+    readonly reports: Reporter & Pick<Reports, 'warnings'>;
     readonly elapsed: ElapsedClock;
     readonly books?: Books | undefined;
   };
@@ -95,6 +96,8 @@ export class Leases {
   #alarm: Alarm | undefined;
   #nextCheckAt = Number.POSITIVE_INFINITY;
   #nextExpiryAt = Number.POSITIVE_INFINITY;
+  /** The last check that was reported as late. All leases notice the same pause. */
+  #reportedCheckAt = NEVER;
 
   constructor(deps: LeasesDeps, claims: LeasedClaims) {
     this.#deps = deps;
@@ -249,12 +252,14 @@ export class Leases {
   #notePause(group: LeaseGroup, now: number): void {
     const pausedMs = Math.round(now - this.#nextCheckAt);
     if (pausedMs >= RENEW_FRACTION * group.leaseMs) group.pausedAt = now;
-    if (pausedMs < PAUSE_FRACTION * group.leaseMs) return;
+    if (pausedMs < PAUSE_FRACTION * group.leaseMs || this.#reportedCheckAt === this.#nextCheckAt) return;
+    this.#reportedCheckAt = this.#nextCheckAt;
     const detail = `this process was stopped, or its event loop was blocked, for at least ${pausedMs} ms of a lease of ${group.leaseMs} ms: find the cause, or raise leaseMs`;
-    this.#deps.reports.raise({
+    this.#deps.reports.warnings.add({
       name: 'paused',
       warning: new DisgoverError('TIMEOUT', detail),
       fields: { pausedMs },
+      isAnnouncedEachTime: true,
     });
   }
 

@@ -1,4 +1,4 @@
-// Tells the operator which nodes of the routing table have stopped responding, or have exited without closing.
+// Tells the operator which nodes of the routing table have stopped responding, or refuse connections without having closed.
 
 import type { Reporter } from '../../base/conditions.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -60,6 +60,9 @@ export class PeerReports {
     const now = runtime.now();
     if (!hasLogger || now - (this.#exitedAt.get(node.id) ?? -Infinity) < limits.goodbyeMs) return;
     this.#exitedAt.set(node.id, now);
-    logger.info({ peer: node.id, address: placeTextOf(node), detail }, 'a peer has exited without a goodbye');
+    logger.info(
+      { peer: node.id, address: placeTextOf(node), detail },
+      'a peer is gone without a goodbye: its process has stopped, or a firewall rejects connections to it',
+    );
   }
 }

@@ -105,6 +105,31 @@ describe('the log of a node', () => {
       expect(linesAt(WARN)[0]).to.include({ condition: 'takeover', peer, address: 'memory://node-3:1' });
     }));
 
+  it('does not say that a host behind a rejecting firewall has exited', () =>
+    observe(async ({ nodes, linesAt }) => {
+      const peer = nodes.get('node-3').id;
+      nodes.network.cuts = 'refused';
+      nodes.cutOff('node-3');
+      nodes.breakLinks('node-3');
+      await nodes.runtime.sleep(1_000);
+      await ownersSeenBy(nodes, HOST, ['absent']);
+      expect(linesAt(INFO).find((line) => line.peer === peer)?.msg)
+        .to.include('firewall')
+        .and.not.to.include('exited');
+    }));
+
+  it('has each pause once, however many leases notice it', () =>
+    observe(async ({ nodes, node, courseOf }) => {
+      for (const leaseMs of [10_000, 11_000])
+        await actors(node, { prefix: `${leaseMs}/`, leaseMs, activate: () => ({}) }).locate('lobby');
+      for (const ms of [7_000, 20_000]) {
+        nodes.runtime.setTimer(ms, nodes.pause(HOST));
+        await nodes.runtime.sleep(ms + 5_000);
+      }
+      await nodes.runtime.sleep(60_000);
+      expect(courseOf('paused')).to.deep.equal(['begins', 'begins', 'ends']);
+    }));
+
   it('says for as long as it lasts that the group is below its quorum', () =>
     observe(
       async ({ nodes, courseOf, conditions }) => {
