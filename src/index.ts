@@ -79,4 +79,5 @@ export type { Warning } from './dht/warnings.js';
 export type { Secret, SecretRing } from './net/session/group-secrets.js';
 export type { Admit } from './net/session/session.js';
 export { Disgover } from './node/disgover.js';
+export type { Readiness } from './node/readiness.js';
 export type { CollectionSize, Snapshot } from './node/snapshot.js';

@@ -1,6 +1,5 @@
 // Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
-import { localViewOf } from '../base/local-view.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
 import { isLiving } from '../cluster/members/state.js';
@@ -75,10 +74,10 @@ function whyRefused({ cluster, rows, expectsNone }: ReadinessDeps): string | und
  * waits. DNS and all reads work meanwhile.
  */
 export function whyYoung(node: Disgover): DisgoverError | undefined {
-  if (localViewOf(node).maxLeaseMs === undefined) return undefined;
-  if (!node.snapshot().warnings.some(({ condition }) => condition === 'young')) return undefined;
-  const detail = 'this agent counts for new claims once it has run for max_lease: stop no other until then';
-  return new DisgoverError('NOT_READY', detail);
+  const young = node.readiness().reasons.find(({ name }) => name === 'young');
+  return (
+    young && new DisgoverError('NOT_READY', young.message.replace(/maxLeaseMs: (\d+)/, 'max_lease: $1ms'))
+  );
 }
 
 /** The warning of an agent that reaches less than half of the members that have not left. */

@@ -21,6 +21,7 @@ import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import { times } from '../times.js';
+import type { Warnings } from '../warnings.js';
 import type { Liveness } from './liveness.js';
 import { type Quorum, RECENT_RESPONSE_MS } from './quorum.js';
 
@@ -28,7 +29,7 @@ export interface GroupSizeDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'quorum' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
   readonly routing: Pick<Routing, 'size' | 'closest'>;
-  readonly reports: Pick<Reporter, 'raise'>;
+  readonly reports: Pick<Reporter, 'raise'> & { readonly warnings: Warnings };
   readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes'>;
   readonly quorum: Pick<Quorum, 'ping'>;
   readonly groupTerms:
@@ -41,6 +42,8 @@ export const NEW_NODE_MS = 15_000;
 
 /** When a whole group stops, its last nodes lack the quorum for a moment. */
 const QUORUM_LOST_MS = 10_000;
+/** A readiness probe relies on a peer's response for this long. */
+const QUIET_MS = 10_000;
 
 export class GroupSize {
   readonly #deps: GroupSizeDeps;
@@ -87,25 +90,34 @@ export class GroupSize {
 
   /** A claim with `wait` never rejects, so without this a job could run nowhere unnoticed. */
   reportIfBelowQuorum(): void {
-    const { options, self, routing, reports, groupTerms } = this.#deps;
-    const quorumInUse = () => (groupTerms?.current ?? options).quorum ?? 0;
-    const quorum = quorumInUse();
-    const lasts = () => this.#knownCount < quorumInUse();
-    // The table of a client-only node is incomplete. Its undecided claims are reported instead.
-    if (self.isClientOnly || !lasts()) return;
-    const detail = `fewer nodes respond than quorum: ${quorum}, so no claims or actors run here: start more nodes, or check the network`;
+    const { self, routing, reports } = this.#deps;
+    const quorum = this.#quorumInForce;
+    const detail = this.#whyBelowQuorum;
+    if (detail === undefined) return;
     const afterMs = this.#hasHadQuorum ? QUORUM_LOST_MS : times.silentNodeMs;
     const warning = new DisgoverError('CLAIM_UNDECIDED', detail);
-    reports.raise({
+    reports.warnings.add({
       name: 'belowQuorum',
       warning,
       get fields() {
         return { quorum, peers: routing.closest(self.contact.key, quorum).map(placeTextOf) };
       },
       afterMs,
-      lasts,
+      // Every group starts below its quorum. That is not worth a line in the log, but a probe must see it.
+      isListedAtOnce: !this.#hasHadQuorum,
+      lasts: () => this.#whyBelowQuorum !== undefined,
       isLoud: true,
     });
+  }
+
+  /** Says why the quorum is missing, if it is. An idle node would not notice that for long, so this also pings quiet peers. */
+  checkQuorum(): string | undefined {
+    const { options, self, routing, liveness, quorum } = this.#deps;
+    const needed = this.#quorumInForce - 1;
+    if (needed > 0)
+      for (const node of routing.closest(self.contact.key, needed))
+        if (liveness.reachedAt(node) < options.runtime.now() - QUIET_MS) void quorum.ping(node);
+    return this.#whyBelowQuorum;
   }
 
   /** Whether as many nodes respond as the option `quorum` demands, including this one. Never rejects. */
@@ -126,6 +138,19 @@ export class GroupSize {
       for (const ping of pings) void ping.then(() => isEnough() && resolve(true));
       void Promise.all(pings).then(() => resolve(isEnough()));
     });
+  }
+
+  /** 0 for a client-only node, because its table is incomplete. Its undecided claims are reported instead. */
+  get #quorumInForce(): number {
+    const { options, self, groupTerms } = this.#deps;
+    return self.isClientOnly ? 0 : ((groupTerms?.current ?? options).quorum ?? 0);
+  }
+
+  get #whyBelowQuorum(): string | undefined {
+    const quorum = this.#quorumInForce;
+    if (this.#knownCount >= quorum) return undefined;
+    const origin = quorum === this.#deps.options.quorum ? '' : ' (raised by a peer)';
+    return `fewer nodes respond than quorum: ${quorum}${origin}, so no claims or actors run here: start more nodes, or check the network`;
   }
 
   get #knownCount(): number {

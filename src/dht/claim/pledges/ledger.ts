@@ -17,7 +17,9 @@ import type { ResolvedOptions } from '../../options.js';
 import { countsSinceAfter, type Terms, verdictOnName, verdictOnRequest } from './rules.js';
 
 export interface LedgerDeps {
-  readonly options: Pick<ResolvedOptions, 'runtime' | 'heldBytes'>;
+  readonly options: Pick<ResolvedOptions, 'runtime' | 'heldBytes'> & {
+    readonly maxLeaseMs?: number | undefined;
+  };
   readonly reports: Pick<Reporter, 'raise'>;
 }
 
@@ -63,6 +65,8 @@ export class Ledger {
   readonly #byName = new Map<Token, KeptBook>();
   #forgotAt: number;
   #sweptAt: number;
+  /** Only a larger `maxLeaseMs` than this makes the node young again. A later burst of claims does not. */
+  #oldEnoughForMs = 0;
   /** It starts at a random number, so that a restarted node repeats no edition. */
   #lastEdition: number;
 
@@ -89,10 +93,26 @@ export class Ledger {
   }
 
   get #isYoung(): boolean {
+    const { maxLeaseMs } = this.#terms.current;
+    if (maxLeaseMs <= this.#oldEnoughForMs) return false;
     const now = this.#now;
-    const oldAt = this.#listensSince + this.#terms.current.maxLeaseMs;
+    const oldAt = this.#listensSince + maxLeaseMs;
     const isFilling = ({ hasMore, expiresAt }: KeptBook) => hasMore && now < expiresAt;
-    return now < oldAt || (now < oldAt + MAX_FILLING_MS && [...this.#latestByHost.values()].some(isFilling));
+    if (now < oldAt || (now < oldAt + MAX_FILLING_MS && [...this.#latestByHost.values()].some(isFilling)))
+      return true;
+    this.#oldEnoughForMs = maxLeaseMs;
+    return false;
+  }
+
+  whyYoung(): string | undefined {
+    if (!this.#isYoung) return undefined;
+    const { maxLeaseMs } = this.#terms.current;
+    const origin = maxLeaseMs === this.#deps.options.maxLeaseMs ? '' : ' (raised by a peer)';
+    const until =
+      this.#now < this.#listensSince + maxLeaseMs
+        ? `it has listened for maxLeaseMs: ${maxLeaseMs}${origin}`
+        : 'the owners have sent it their names';
+    return `this node is young until ${until}: stop no other node until then`;
   }
 
   /** Called when a node without `maxLeaseMs` asks for a vote. It must not get a name that is pledged. */
