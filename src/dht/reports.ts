@@ -83,8 +83,14 @@ export class Reports implements Reporter {
     return this.warnings.add(condition);
   }
 
-  record(counter: string, code: string | undefined, fieldsOf: () => object): void {
-    this.count(counter, code);
+  record(
+    counter: string,
+    code: string | undefined,
+    fieldsOf: () => object,
+    scope?: { prefix: string },
+  ): void {
+    if (scope === undefined) this.count(counter, code);
+    else this.#metrics.increment(counter, code === undefined ? undefined : { code }, scope);
     if (this.#hasLogger) this.#logger.debug({ ...fieldsOf(), ...(code && { code }) }, counter);
   }
 

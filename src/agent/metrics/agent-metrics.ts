@@ -43,9 +43,10 @@ export class AgentMetrics extends ScrapedMetrics implements Metrics {
     addProcessMetrics(new ScrapedMetrics(this.registry, ''));
   }
 
-  increment(event: string, labels?: Readonly<Record<string, string>>): void {
+  increment(...given: Parameters<Metrics['increment']>): void {
+    const [event, labels] = given;
     this.#events.inc({ event, code: labels?.code ?? '' });
-    this.#other?.increment(event, labels);
+    this.#other?.increment(...given);
   }
 
   timing(name: 'request' | 'find', ms: number): void {
