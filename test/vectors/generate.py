@@ -203,6 +203,8 @@ def frame(message, ending=NONE):
             ending = parts((7, u8(message['replicas'])))
         if 'maxLeaseMs' in message:
             ending = parts((8, u8(message['quorum'])), (10, u32(message['maxLeaseMs'])))
+        if 'sendsOwnShare' in message:
+            ending = parts((11, b''))
         return (u8(0x01) + MAGIC + u32(message['minVersion']) + u32(message['maxVersion']) + bytes.fromhex(message['nonce'])
                 + short(message['group'].encode()) + short(id_bytes(message.get('expectedId', ''))) + long(contact(message['contact'])) + ending)
     if kind == 'close':
@@ -743,6 +745,7 @@ def frames():
         ('NODES of a node that has just voted on a take-over', {**NODES, 'untouchedMs': 0}),
         ('PONG of the owner of a claim', {**PONG, 'contact': ACTOR, 'word': {**WORD, 'isOwner': True}}),
         ('HELLO with a quorum and a longest lease', {**HELLO, 'quorum': 3, 'maxLeaseMs': 1200000}),
+        ('HELLO of a node that sends its own share', {**HELLO, 'sendsOwnShare': True}),
         ('PING that begins a book with the id Zm9v', {**PING, 'book': {**BOOK, 'edition': 0, 'number': 1, 'added': [token('Zm9v')]}}),
         ('PING that renews a book', {**PING, 'book': BOOK}),
         ('PING that adds two names to a book, and removes one', {**PING, 'book': {
@@ -774,7 +777,7 @@ def frames():
               ('has more', NODES, 'hasMore', True, 12, b''), ('withdrew all', NODES, 'withdrewAll', True, 14, b''),
               ('resumes', FIND, 'resumes', True, 17, b''), ('untouched', NODES, 'untouchedMs', 60000, 15, u32(60000)),
               ('longest lease', HELLO, 'maxLeaseMs', 5000, 10, u32(5000)), ('book', PING, 'book', BOOK, 6, book(BOOK)),
-              ('pledged', PONG, 'pledged', PLEDGED, 5, pledged(PLEDGED))]
+              ('pledged', PONG, 'pledged', PLEDGED, 5, pledged(PLEDGED)), ('own share', HELLO, 'sendsOwnShare', True, 11, b'')]
     announcing = {**FIND, 'announced': [ACTOR, NODE]}
     lenient = [
         ('a copy with one byte in place of its claim lease', {**EXACT, 'copy': COPY}, frame(EXACT, parts((4, copy(COPY) + u8(7))))),

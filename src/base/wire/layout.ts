@@ -32,6 +32,7 @@ export const HelloPart = {
   quorum: 8,
   forming: 9,
   maxLease: 10,
+  ownShare: 11,
 } as const;
 
 /** The optional parts of PING, and of PONG. */

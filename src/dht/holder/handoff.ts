@@ -49,7 +49,7 @@ import { Reconciler, type ReconcilerDeps } from './reconciler.js';
 import { SetCompletion, type SetCompletionDeps } from './set-completion.js';
 import { SetRepair, type SetRepairDeps } from './set-repair.js';
 import { Share, type ShareDeps } from './share.js';
-import { ShareSender } from './share-sender.js';
+import { ShareSender, type ShareSenderDeps } from './share-sender.js';
 
 /** Some of these are still undefined while `Handoff` is constructed, because `Engine` creates them later. */
 export interface HandoffDeps
@@ -57,6 +57,7 @@ export interface HandoffDeps
     SetCompletionDeps,
     SetRepairDeps,
     ShareDeps,
+    ShareSenderDeps,
     DepartureDeps {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
   readonly pool: Pick<SessionPool, 'getActive' | 'active' | 'msSinceFrameOf'>;
@@ -194,6 +195,7 @@ export class Handoff {
     if (isFirstPeer) this.#isNewcomer = contacts.held.size === 0;
     else if (this.share.isSettled) this.#isNewcomer = false;
     if (!this.#isNewcomer) this.reconciler.onNodeJoined(node);
+    this.shareSender.onNodeAdded(node);
     this.setRepair.onTableChanged();
   }
 
@@ -204,9 +206,17 @@ export class Handoff {
 
   /** Starts monitoring the other holders, and forwards the new copy if the id's holders are changing. */
   onCopyArrived(id: ContactId): void {
+    // A handed-off copy needs no confirmation once its host has announced it.
+    this.receiver.drop(id, (copy) => this.#isStored(copy));
     this.#fellowHolders.schedulePings();
     this.shareSender.forwardToNewcomers(id);
     this.#departure?.onCopyArrived(id);
+  }
+
+  #isStored({ contact, host, stamp }: HostCopy): boolean {
+    return this.#deps.contacts.held
+      .copiesOf(contact.id)
+      .some((held) => held.host === host && held.stamp === stamp && held.contact.equals(contact));
   }
 
   /** Passes on a copy from another holder if the id's holders are changing, even before its host confirms it. */

@@ -9,12 +9,16 @@ import type { Share } from '../../base/wire/messages.js';
 import type { Reach } from '../../base/wire/reach.js';
 import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
+import type { SessionPool } from '../../net/session/session-pool.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 import { type Route, sendCopies } from './handoff-frames.js';
 import { type Holdings, holdersAmong, nodesNear } from './holdings.js';
+import { type OwnShareDeps, sendOwnShare } from './own-share.js';
 
-export type ShareSenderDeps = Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'>;
+export interface ShareSenderDeps extends OwnShareDeps, Pick<NodeDeps, 'options' | 'self' | 'routing'> {
+  readonly pool: Pick<SessionPool, 'getActive' | 'msSinceFrameOf'>;
+}
 
 /**
  * A joining node that has asked for its replicas. They are sent over the session of its request, to save a dial.
@@ -27,6 +31,8 @@ interface Newcomer {
   readonly beganAt: number;
   /** The progress of the scan that selects the ids that this newcomer should hold. */
   scanState: 'waiting' | 'running' | 'done';
+  /** The progress of sending our own registrations, in a small group (`own-share.ts`). */
+  ownShare?: 'sending' | 'sent';
   /** The ids that are queued for the newcomer, while some are being sent. Bounded by the number of ids that this node has. */
   idsToSend: Set<ContactId> | undefined;
   /** When the newcomer last sent a request or received a copy. */
@@ -37,7 +43,7 @@ interface Newcomer {
 
 /**
  * How many holders send each copy to a newcomer: two, in case one is dead. The senders are the fully joined
- * holders closest to the newcomer.
+ * holders closest to the newcomer. In a small group, the copy's host takes the place of the second.
  */
 const SENDERS_PER_COPY = 2;
 /**
@@ -75,6 +81,25 @@ export class ShareSender {
   /** The joining nodes that are receiving replicas, or just have. The routing table might not list them yet. */
   get newcomers(): readonly EncodedContact[] {
     return this.#pruneAndListNewcomers().map(({ node }) => node);
+  }
+
+  /** Whether this node is a holder in a group where every node holds every id, even after one more has joined. */
+  get isSmallGroup(): boolean {
+    const { routing, options, self } = this.#deps;
+    return !self.isClientOnly && self.transportNames.size === 1 && routing.size < options.replicas;
+  }
+
+  /** Whether the node is getting all our registrations with its share, or just has. */
+  sendsOwnShareTo({ id }: EncodedContact): boolean {
+    return this.#pruneAndListNewcomers().some(
+      ({ node, ownShare }) => node.id === id && ownShare !== undefined,
+    );
+  }
+
+  /** Called when a node enters the routing table. */
+  onNodeAdded({ id }: EncodedContact): void {
+    for (const newcomer of this.#pruneAndListNewcomers())
+      if (newcomer.node.id === id) void this.#sendOwnShare(newcomer);
   }
 
   /** Those of the newcomers whose transfers began after this time. */
@@ -196,9 +221,33 @@ export class ShareSender {
       activeAt,
     };
     if (session.endedBy === undefined) this.#newcomers.set(session, newcomer);
+    void this.#sendOwnShare(newcomer);
     if (this.#holdings.size === 0) newcomer.scanState = 'done';
     else if (!this.#isScanning) void this.#scanForNewcomers();
     return newcomer;
+  }
+
+  /** Needs no scan, so our contacts normally arrive first, and the newcomer can skip the other senders' copies of them. */
+  async #sendOwnShare(newcomer: Newcomer): Promise<void> {
+    const { routing, contacts, alarms } = this.#deps;
+    const { node, session } = newcomer;
+    if (newcomer.ownShare !== undefined || contacts.registrations.size === 0) return;
+    if (!this.isSmallGroup || !routing.storedContactOf(node)?.equals(node)) return;
+    newcomer.ownShare = 'sending';
+    while (isHandshaking(session)) await alarms.sleep(HANDSHAKE_POLL_MS);
+    try {
+      await sendOwnShare(routeTo(newcomer), this.#holdings, this.#deps);
+    } catch {
+      return this.#forgetFailedTransfer(newcomer);
+    }
+    newcomer.ownShare = 'sent';
+    newcomer.activeAt = this.#now;
+    answerPollIfFinished(newcomer);
+  }
+
+  /** The newcomer's next request then restarts the transfer. If a newer transfer has replaced it, that one continues. */
+  #forgetFailedTransfer(newcomer: Newcomer): void {
+    if (this.#newcomers.get(newcomer.session) === newcomer) this.forget(newcomer.session);
   }
 
   /**
@@ -214,9 +263,12 @@ export class ShareSender {
       if (waitingNewcomers.length === 0) break;
       const startedAt = this.#now;
       for (const newcomer of waitingNewcomers) newcomer.scanState = 'running';
-      const scanning = this.#holdings.scan((id) =>
-        this.#queueForNewHolders(id, waitingNewcomers, allNewcomers),
+      const receiversOf = this.#cachedByHost((id, host) =>
+        this.#receiversOf(id, host, waitingNewcomers, allNewcomers),
       );
+      const scanning = this.#holdings.scan((id) => {
+        for (const newcomer of receiversOf(id)) this.#queue(newcomer, id);
+      });
       if (scanning !== undefined) await scanning;
       for (const newcomer of waitingNewcomers) {
         newcomer.scanState = 'done';
@@ -235,23 +287,55 @@ export class ShareSender {
     return SCAN_PAUSE_FACTOR * scanMs;
   }
 
-  /** Queues the id for each waiting newcomer that should hold it, unless enough closer holders will send it. */
-  #queueForNewHolders(
+  /** If every node holds every id, the receivers of an id with a single copy depend only on that copy's host. */
+  #cachedByHost(
+    receiversOf: (id: ContactId, host: ContactId | undefined) => readonly Newcomer[],
+  ): (id: ContactId) => readonly Newcomer[] {
+    const { routing, options } = this.#deps;
+    const receiversByHost = new Map<ContactId, readonly Newcomer[]>();
+    return (id) => {
+      const copies = this.isSmallGroup ? this.#holdings.copiesOf(id) : [];
+      const host = copies.length === 1 ? copies[0]?.host : undefined;
+      const mayOutgrowReplicas = routing.size + this.#newcomers.size >= options.replicas;
+      if (host === undefined || mayOutgrowReplicas) return receiversOf(id, host);
+      const receivers = receiversByHost.get(host) ?? receiversOf(id, host);
+      receiversByHost.set(host, receivers);
+      return receivers;
+    };
+  }
+
+  /**
+   * The waiting newcomers that should hold the id, unless enough other nodes will send it.
+   * @param host The id's only host, if the group is small.
+   */
+  #receiversOf(
     id: ContactId,
+    host: ContactId | undefined,
     waitingNewcomers: readonly Newcomer[],
     allNewcomers: readonly Newcomer[],
-  ): void {
-    const ownKey = this.#deps.self.contact.key;
+  ): readonly Newcomer[] {
+    const { id: ownId, key: ownKey } = this.#deps.self.contact;
+    if (host === ownId) return waitingNewcomers.filter(({ ownShare }) => ownShare === undefined);
+    const senderCount = host !== undefined && this.#canRelyOn(host) ? SENDERS_PER_COPY - 1 : SENDERS_PER_COPY;
     const holders = this.#holdersOf(id, allNewcomers);
     const isFullyJoined = (holder: EncodedContact) => allNewcomers.every(({ node }) => node.id !== holder.id);
-    for (const newcomer of waitingNewcomers) {
-      if (!isAmong(holders, newcomer)) continue;
+    return waitingNewcomers.filter((newcomer) => {
+      if (!isAmong(holders, newcomer)) return false;
       const closerSenders = holders
         .filter((holder) => compareDistance(newcomer.node.key, holder.key, ownKey) < 0)
         .filter(isFullyJoined);
-      if (closerSenders.length < SENDERS_PER_COPY || this.#mustForward(id, holders))
-        this.#queue(newcomer, id);
-    }
+      return closerSenders.length < senderCount || this.#mustForward(id, holders);
+    });
+  }
+
+  /** Whether the host will send newcomers its own registrations: it says so, and we have heard from it lately. */
+  #canRelyOn(host: ContactId): boolean {
+    const { routing, options, pool } = this.#deps;
+    // The host may know more nodes than we do, and must still find the group small.
+    if (2 * routing.size > options.replicas) return false;
+    const [node] = routing.closest(keyOfId(host), 1);
+    if (node?.id !== host || !pool.getActive(node)?.sendsOwnShare) return false;
+    return (pool.msSinceFrameOf(node) ?? Infinity) < times.settlingMs;
   }
 
   /**
@@ -288,12 +372,7 @@ export class ShareSender {
     this.#deps.routing.verify(node, session.isAddressProved);
     while (idsToSend.size > 0) {
       const hasArrived = await this.#send(newcomer, drain(idsToSend));
-      if (!hasArrived) {
-        // Forget the failed transfer, so that the newcomer's next request restarts it. If a newer transfer
-        // has replaced it, that one continues.
-        if (this.#newcomers.get(session) === newcomer) this.forget(session);
-        return;
-      }
+      if (!hasArrived) return this.#forgetFailedTransfer(newcomer);
     }
     newcomer.idsToSend = undefined;
     answerPollIfFinished(newcomer);
@@ -301,13 +380,8 @@ export class ShareSender {
 
   /** Resolves to whether the copies of the ids have arrived. */
   async #send(newcomer: Newcomer, ids: Iterable<ContactId>): Promise<boolean> {
-    const { node, session } = newcomer;
-    const request: Route['request'] = (query) =>
-      session.pending.request((requestId) => ({ ...findNodeOf(query), requestId }), 'nodes', {
-        extraMs: EXTRA_TIMEOUT_MS,
-      });
     try {
-      await sendCopies(this.#holdings.copiesToSend(ids), { to: node, request }, this.#deps.alarms);
+      await sendCopies(this.#holdings.copiesToSend(ids), routeTo(newcomer), this.#deps.alarms);
       newcomer.activeAt = this.#now;
       return true;
     } catch {
@@ -316,8 +390,16 @@ export class ShareSender {
   }
 }
 
-function isTransferPending({ scanState, idsToSend }: Newcomer): boolean {
-  return scanState !== 'done' || idsToSend !== undefined;
+function routeTo({ node, session }: Newcomer): Route {
+  const request: Route['request'] = (query) =>
+    session.pending.request((requestId) => ({ ...findNodeOf(query), requestId }), 'nodes', {
+      extraMs: EXTRA_TIMEOUT_MS,
+    });
+  return { to: node, request };
+}
+
+function isTransferPending({ scanState, idsToSend, ownShare }: Newcomer): boolean {
+  return scanState !== 'done' || idsToSend !== undefined || ownShare === 'sending';
 }
 
 function answerPollIfFinished(newcomer: Newcomer): void {

@@ -7,12 +7,19 @@ import type { NodeDeps } from '../deps.js';
 import type { Bridges } from '../relay/bridges.js';
 import type { Receipt } from './publish/acks.js';
 
-/** The parts of the node that the registrar uses. `Engine` creates all of them before the registrar. */
+/** The part of `ShareSender` that sends our registrations to newcomers. */
+export interface OwnShares {
+  readonly isSmallGroup: boolean;
+  sendsOwnShareTo(node: EncodedContact): boolean;
+}
+
+/** The parts of the node that the registrar uses. `Engine` creates the required ones before the registrar. */
 export interface RegistrarDeps extends NodeDeps {
   readonly bridges: Bridges;
   readonly liveness: { recentlySilentNodes(): readonly EncodedContact[] };
   readonly selfLookup: { runNow(): Promise<void> };
   readonly notices: { notifyLoser(rival: HostCopy): void };
+  readonly handoff?: { readonly shareSender: OwnShares } | undefined;
   readonly claims?: {
     needsReservations(id: ContactId): boolean;
     readonly ownerships: {

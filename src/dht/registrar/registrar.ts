@@ -106,6 +106,11 @@ export class Registrar {
     this.versions = new ExactVersions(this.#deps, node);
     this.triggers = new RepublishTriggers({
       runtime,
+      alarms,
+      // `Engine` creates the handoff later.
+      get ownShares() {
+        return node.handoff?.shareSender;
+      },
       routing,
       announcer,
       relayed,
@@ -182,7 +187,7 @@ export class Registrar {
   /** A node has entered the routing table. */
   onNodeAdded(contact: EncodedContact): void {
     this.#deps.announcer.onNodeAdded();
-    this.triggers.onTableChanged('added');
+    this.triggers.onNodeAdded(contact);
     this.#deps.relays.onNode(contact);
   }
 

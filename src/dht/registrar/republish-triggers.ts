@@ -2,7 +2,8 @@
 //
 // All contacts are republished within 10 seconds when holders may have lost them:
 // - this node was cut off from the network, and is connected again;
-// - half of the routing table has changed (churn);
+// - half of the routing table has changed (churn). If every node holds every id, most changes do not count: a departure
+//   makes nobody a new holder, and a newcomer gets our contacts with its share;
 // - the machine was suspended, or the process was stopped.
 //
 // Single contacts are republished at once when another host announces their id, or when their relays change.
@@ -10,14 +11,19 @@
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
 import { SleepWatch } from '../../base/runtime/sleep-watch.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { OUTAGE_NODES, type Outage } from '../liveness/liveness.js';
 import { times } from '../times.js';
 import type { Announcer } from './announcer.js';
+import type { OwnShares } from './deps.js';
 import type { RelayedEntities } from './relayed-entities.js';
 
 interface RepublishTriggersDeps {
   readonly runtime: Runtime;
+  readonly alarms: Alarms;
+  readonly ownShares?: OwnShares | undefined;
   readonly routing: { readonly size: number };
   readonly registrations: { readonly size: number };
   readonly announcer: Pick<Announcer, 'announce' | 'republish' | 'republishThrottled' | 'republishAll'>;
@@ -30,6 +36,8 @@ interface RepublishTriggersDeps {
  * crash.
  */
 const CHURN_FRACTION = 0.5;
+/** A newcomer can enter the routing table shortly before it asks for its share. */
+const SHARE_REQUEST_WAIT_MS = 1_000;
 
 export class RepublishTriggers {
   readonly #deps: RepublishTriggersDeps;
@@ -52,13 +60,24 @@ export class RepublishTriggers {
     if (outage.nodes >= Math.min(OUTAGE_NODES, routing.size)) announcer.republishAll();
   }
 
+  /** A node that asks for no share, for example after a partition, counts as churn in a small group too. */
+  onNodeAdded(node: EncodedContact): void {
+    const { ownShares, alarms, registrations } = this.#deps;
+    if (!ownShares?.isSmallGroup || registrations.size === 0) return this.onTableChanged('added');
+    alarms.after(SHARE_REQUEST_WAIT_MS, () => {
+      if (!ownShares.sendsOwnShareTo(node)) this.onTableChanged('added');
+    });
+  }
+
   /** Counts a change of the routing table, and republishes everything once CHURN_FRACTION of it has changed. */
   onTableChanged(change: 'added' | 'removed'): void {
-    const { runtime, routing, announcer, registrations } = this.#deps;
+    const { runtime, routing, announcer, registrations, ownShares } = this.#deps;
     // A registration reaches the nodes that are there when it is made, so earlier changes do not count.
     if (registrations.size === 0) return;
     // The periodic republish has already made up for older changes.
     if (runtime.now() - this.#churn.since > limits.republishMs) this.#churn = this.#newChurnCounts();
+    // A group that has only just shrunk to a small one may have lost all holders of an id, so it keeps counting.
+    if (change === 'removed' && ownShares?.isSmallGroup && this.#churn.removed === 0) return;
     this.#churn[change]++;
     if (this.#churn[change] < CHURN_FRACTION * routing.size) return;
     this.#churn = this.#newChurnCounts();

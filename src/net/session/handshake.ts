@@ -35,6 +35,7 @@ export interface HandshakeContext {
   readonly quorum?: number | undefined;
   readonly maxLeaseMs?: number | undefined;
   readonly isForming?: () => boolean;
+  readonly sendsOwnShare?: boolean;
   /** The parts that extensions add to HELLO. */
   readonly greeting?: (isForTwin: boolean) => readonly Part[] | undefined;
   /** Called with the HELLO of an admitted peer. */
@@ -118,6 +119,7 @@ export class Handshake {
       quorum,
       maxLeaseMs: this.#context.maxLeaseMs,
       isForming: this.#context.isForming?.(),
+      sendsOwnShare: this.#context.sendsOwnShare,
       isVisit,
       extra,
       nonce: nonce(),

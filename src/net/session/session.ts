@@ -135,6 +135,8 @@ export class Session implements RequestChannel {
   hasProvedKey = false;
   /** Whether the peer's claims wait for pledges. */
   usesPledges = false;
+  /** Whether the peer sends its own registrations to the newcomers of a small group. */
+  sendsOwnShare = false;
   /** Whether the peer ended the session because its node is closing. */
   isGoodbye = false;
   /** Whether the peer has shown that it accepts us, by a response or by a request of its own. */
@@ -462,6 +464,7 @@ export class Session implements RequestChannel {
     if (proof !== undefined) this.#transmit(proof);
     this.peer = hello.contact;
     this.usesPledges = hello.maxLeaseMs !== undefined;
+    this.sendsOwnShare = hello.sendsOwnShare === true;
     if (!handshake.awaitsProof) this.#onKnown(handshake);
   }
 

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import sinon from 'sinon';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
+import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { Liveness } from '../../../src/dht/liveness/liveness.js';
 import { RepublishTriggers } from '../../../src/dht/registrar/republish-triggers.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
@@ -21,6 +22,7 @@ function triggersWith(tableSize: number, registrations = { size: 1 }) {
   const triggers = new RepublishTriggers({
     registrations,
     runtime,
+    alarms: new Alarms(runtime),
     routing: { size: tableSize },
     announcer,
     relayed,
