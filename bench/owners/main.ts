@@ -11,11 +11,12 @@ import { PARTS, type Parameters } from './flags.js';
 import { idle } from './idle.js';
 import { quorum } from './quorum.js';
 import { repair } from './repair.js';
+import { spread } from './spread.js';
 import { takeover } from './takeover.js';
 import { upgrade } from './upgrade.js';
 import { young } from './young.js';
 
-const parts = { deploy, quorum, close, takeover, idle, young, repair, upgrade };
+const parts = { deploy, quorum, close, takeover, spread, idle, young, repair, upgrade };
 
 export { flags } from './flags.js';
 

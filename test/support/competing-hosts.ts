@@ -1,0 +1,105 @@
+// Stories in which the hosts of a simulated group get calls for the same actors.
+
+import { actors } from '../../src/actors/index.js';
+import { idOf } from '../../src/index.js';
+import { SimulatedGroup, type StartOptions } from './simulated-group.js';
+
+const LEASE_MS = 10_000;
+const FIRST_CALLS = 50;
+
+export type ActorBuild = NonNullable<StartOptions['build']> & { readonly actors: typeof actors };
+
+export interface Setting {
+  readonly seed: number;
+  readonly hosts: number;
+  /** Whether the nodes have `maxLeaseMs`. They always have a quorum. */
+  readonly isProved?: boolean;
+  readonly build?: ActorBuild;
+}
+
+export interface Spread {
+  /** The actors of the fullest host, over an even share. */
+  readonly fullest: number;
+  /** The time of the slowest call. */
+  readonly ms: number;
+}
+
+type Host = Pick<ReturnType<typeof actors>, 'counters'> & { locate(name: string): Promise<unknown> };
+
+export const stories = {
+  /** A host with all actors crashes, and each survivor gets a call for each of them. */
+  crash: (setting: Setting, count: number): Promise<Spread> =>
+    withHosts(setting, async (group, hosts) => callAll(group, await crashOwner(group, hosts, count), count)),
+
+  /** No actor runs, and each host gets a call for each of them at the same moment. */
+  reconnect: (setting: Setting, count: number): Promise<Spread> =>
+    withHosts(setting, (group, hosts) => callAll(group, hosts, count)),
+
+  /** How long a single survivor takes to start all actors of a crashed host. */
+  takeoverMs: (setting: Setting, count: number): Promise<number> =>
+    withHosts(setting, async (group, hosts) => {
+      const survivors = await crashOwner(group, hosts, count);
+      return (await callAll(group, survivors.slice(0, 1), count)).ms;
+    }),
+
+  /** The mean time of a first call that meets no other. */
+  firstCallMs: (setting: Setting): Promise<number> =>
+    withHosts(setting, async (group, [host]) => {
+      let ms = 0;
+      for (const name of namesOf(FIRST_CALLS)) ms += await group.msOf((host as Host).locate(name));
+      return ms / FIRST_CALLS;
+    }),
+};
+
+const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `room-${i}`);
+
+async function withHosts<Result>(
+  { seed, hosts, isProved, build }: Setting,
+  story: (group: SimulatedGroup, hosts: readonly Host[]) => Promise<Result>,
+): Promise<Result> {
+  const options = {
+    quorum: Math.floor(hosts / 2) + 1,
+    ...(isProved && { maxLeaseMs: LEASE_MS }),
+    ...(build && { build }),
+  };
+  const group = new SimulatedGroup(seed, (host) => ({ id: idOf(`${host} of ${seed}`), ...options }), {
+    latencyMs: (random) => 0.5 + random(),
+  });
+  let result: Result | undefined;
+  await group.run(async () => {
+    await group.startMany(hosts);
+    const all = group.all.map((node) =>
+      (build?.actors ?? actors)(node, {
+        prefix: 'room/',
+        leaseMs: LEASE_MS,
+        idleMs: Infinity,
+        activate: () => ({}),
+      }),
+    );
+    await group.runtime.sleep(2 * LEASE_MS);
+    result = await story(group, all);
+  });
+  return result as Result;
+}
+
+/** Starts the actors at the first host, and kills it. Resolves to the survivors. */
+async function crashOwner(
+  group: SimulatedGroup,
+  hosts: readonly Host[],
+  count: number,
+): Promise<readonly Host[]> {
+  await callAll(group, hosts.slice(0, 1), count);
+  group.kill('node-0');
+  return hosts.slice(1);
+}
+
+/** @throws Error unless each actor then runs once. */
+async function callAll(group: SimulatedGroup, hosts: readonly Host[], count: number): Promise<Spread> {
+  const ms = await group.msOf(
+    Promise.all(hosts.flatMap((host) => namesOf(count).map((name) => host.locate(name)))),
+  );
+  const counts = hosts.map(({ counters }) => counters.active);
+  if (counts.reduce((sum, active) => sum + active) !== count)
+    throw new Error(`the hosts run ${counts.join(' + ')} actors instead of ${count}`);
+  return { fullest: (Math.max(...counts) * hosts.length) / count, ms };
+}
