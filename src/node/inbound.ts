@@ -67,6 +67,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
       replicas: options.replicas === options.k ? undefined : options.replicas,
       quorum: options.quorum,
       maxLeaseMs: options.maxLeaseMs,
+      sendsOwnShare: true,
       isForming: () => deps.groupSize.isForming,
       greeting: (isForTwin) => extensions.greeting(isForTwin),
       onAdmitted: (hello) => onAdmitted(hello, deps),
