@@ -1,7 +1,7 @@
 // The package path `disgover/actors`: one actor for each name across all processes, built on a node's `claim`.
 //
 // `activations.ts` starts and stops the local actors, `locator.ts` says where a call must go, and `http/` brings
-// requests and sockets there.
+// requests and sockets there. `reachability/` makes a host stand aside while the others cannot reach it.
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
@@ -20,13 +20,16 @@ import { Delivery } from './http/delivery.js';
 import { fetchActor } from './http/fetch.js';
 import { IncomingRequest } from './http/incoming.js';
 import { IncomingUpgrade } from './http/incoming-upgrade.js';
+import { Intake } from './http/intake.js';
 import { rememberUrls } from './http/original-url.js';
+import { Probes } from './http/probes.js';
 import { Router } from './http/router.js';
 import { Locator, normalName } from './locator.js';
 import { type Settings, settingsOf } from './options.js';
 import { OtherHosts } from './other-hosts.js';
+import { Reachability } from './reachability/reachability.js';
 import { Reports } from './reports.js';
-import type { Actors, ActorsOptions, Elsewhere } from './types.js';
+import type { Actors, ActorsOptions, ActorsReadiness, Elsewhere } from './types.js';
 
 export type * from './types.js';
 
@@ -54,8 +57,10 @@ export function actors<Actor, Data extends object = object>(
   const shared = { node, view, settings, reports, otherHosts, deactivations };
   const activations = new Activations({ ...shared, hooks: options });
   const locator = new Locator({ ...shared, activations });
-  const delivery = new Delivery({ ...shared, activations, locator });
-  const router = new Router({ ...shared, activations, locator, delivery });
+  const reachability = new Reachability({ ...shared, activations });
+  const probes = new Probes(shared);
+  const delivery = new Delivery({ ...shared, activations, locator, reachability });
+  const router = new Router({ ...shared, activations, locator, delivery, reachability, probes });
   if (settings.url !== undefined) rememberUrls();
   prefixes.set(node, inUse.add(settings.prefix));
   let drained: Promise<void> | undefined;
@@ -80,19 +85,35 @@ export function actors<Actor, Data extends object = object>(
   }
 
   async function drain(): Promise<void> {
+    reachability.close();
     await activations.drain();
     await router.drain();
     inUse.delete(settings.prefix);
   }
 
+  function attachTo(server: Server, nameOf: Attachment['nameOf']): () => void {
+    const detach = attach(server, { ...shared, runtime: node.runtime, router, nameOf });
+    const intake = Intake.of(server, node.runtime);
+    const endpoint = { ask: probes.ask.bind(probes), overloadedAt: () => intake.overloadedAt };
+    reachability.endpoints.add(endpoint);
+    return () => {
+      reachability.endpoints.delete(endpoint);
+      detach();
+    };
+  }
+
+  function readiness(): ActorsReadiness {
+    const reasons: ActorsReadiness['reasons'][number][] = [...node.readiness().reasons];
+    const { problem } = reachability;
+    if (problem !== undefined) reasons.push({ name: 'unreachable', message: problem });
+    if (drained !== undefined)
+      reasons.push({ name: 'draining', message: 'this host is draining, or has drained' });
+    return { isReady: reasons.length === 0, reasons };
+  }
+
   return {
-    attach: (server, nameOf) =>
-      attach(server as Server, {
-        ...shared,
-        runtime: node.runtime,
-        router,
-        nameOf: nameOf as unknown as Attachment['nameOf'],
-      }),
+    attach: (server, nameOf) => attachTo(server as Server, nameOf as unknown as Attachment['nameOf']),
+    readiness,
     actorOf: (request) => router.actorOf(request),
     fetch: async (name, path = '/', init = undefined) =>
       fetchActor({ ...shared, activations, delivery }, normalName(name), path, init),

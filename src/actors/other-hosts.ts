@@ -1,4 +1,4 @@
-// Finds another host for a new actor, when this one is draining or full.
+// Finds another host for a new actor, when this one is draining, full or unreachable.
 //
 // While a host takes actors, it has an offer: a registered name made of the prefix and its node's id. A host in need
 // asks the nodes of its routing table for those names, so the group may also have nodes without these actors. In a
@@ -75,15 +75,26 @@ export class OtherHosts {
     }
     if (firstAnswer === undefined) return this.pick(surveysLeft);
     if (surveysLeft > 1) return this.pick(surveysLeft - 1);
-    const detail = `this host is draining or full, and no other takes actors of ${quote(this.#prefix)}`;
+    const detail = `this host is draining, full or unreachable, and no other takes actors of ${quote(this.#prefix)}`;
     throw new DisgoverError('NO_ENDPOINT', detail);
+  }
+
+  /** Asks each known node for its offer. A promise rejects if its node does not respond. */
+  currentOffers(): Promise<Contact | undefined>[] {
+    return [...this.#peers().values()].map((peer) => this.#offerAt(peer));
+  }
+
+  #peers(): Map<string, Contact> {
+    return new Map([...this.#farHosts, ...this.#node.routing.contacts()].map((peer) => [peer.id, peer]));
+  }
+
+  #offerAt(peer: Contact): Promise<Contact | undefined> {
+    return this.#node.ping({ ...peer, id: this.#offerOf(peer) });
   }
 
   #askAll(): Survey {
     const survey: Survey = { at: this.#node.runtime.now(), hosts: new Set() };
-    const peers = new Map(
-      [...this.#farHosts, ...this.#node.routing.contacts()].map((peer) => [peer.id, peer]),
-    );
+    const peers = this.#peers();
     const answers = [...peers.values()].map((peer) => this.#ask(peer, survey));
     const end = () => {
       survey.firstAnswer = undefined;
@@ -97,7 +108,7 @@ export class OtherHosts {
 
   /** Resolves to the peer if it has an offer, and otherwise rejects. */
   async #ask(peer: Contact, { hosts }: Survey): Promise<Contact> {
-    const offer = await this.#node.ping({ ...peer, id: this.#offerOf(peer) });
+    const offer = await this.#offerAt(peer);
     if (offer === undefined) return Promise.reject();
     hosts.add(offer);
     return peer;

@@ -74,6 +74,14 @@ export class Reports {
     this.#raise({ name: 'actorFailing', warning, fields, isLoud: true });
   }
 
+  onUnreachable(url: string | undefined, detail: string, lasts: () => boolean): void {
+    const warning = new DisgoverError('DIAL_FAILED', detail);
+    const fields = { ...this.#fieldsOf(''), url };
+    // A host that has only warned so far must also log that it now stands aside.
+    const key = `${this.#prefix} ${detail}`;
+    this.#node.raise({ name: 'urlUnreachable', key, warning, fields, lasts, isLoud: true });
+  }
+
   onFull(maxActors: number): void {
     const detail = `this host runs maxActors: ${maxActors} of ${quote(this.#prefix)}, and leaves new ones to other hosts: raise that limit, or add hosts`;
     this.#raise({

@@ -20,7 +20,7 @@ interface Context {
 interface Span {
   isRecording(): boolean;
   setAttribute(name: string, value: unknown): void;
-  setStatus(status: { code: number; message: string }): void;
+  setStatus(status: { code: number; message?: string }): void;
   recordException(error: Error | string): void;
   end(): void;
 }
@@ -39,9 +39,18 @@ interface Api {
 
 const API = Symbol.for('opentelemetry.js.api.1');
 const ACTIVE_SPAN = Symbol.for('OpenTelemetry Context Key SPAN');
+const BAGGAGE = Symbol.for('OpenTelemetry Baggage Key');
 const STATUS_ERROR = 2;
-/** The `SpanKind` of each operation: internal, server or client. */
-const KINDS = { route: 0, activate: 0, deactivate: 0, upgrade: 1, fetch: 2 };
+const [INTERNAL, SERVER, CLIENT] = [0, 1, 2];
+/** The `SpanKind` of each operation. */
+const KINDS = {
+  route: INTERNAL,
+  activate: INTERNAL,
+  deactivate: INTERNAL,
+  upgrade: SERVER,
+  fetch: CLIENT,
+  forward: CLIENT,
+};
 const GETTER = { keys: Object.keys, get: (headers: Carrier, name: string) => headers[name] };
 const SETTER = {
   set(headers: Record<string, string>, name: string, value: string) {
@@ -62,6 +71,8 @@ export class ActorSpan {
   readonly #span: Span;
   readonly #context: Context;
   readonly #becomesActive: boolean;
+  readonly #isClient: boolean;
+  readonly #attributes: object;
 
   /** `undefined` without an SDK. `name` is empty if there is no actor. `headers` name the parent if no span is active. */
   static start(
@@ -81,11 +92,17 @@ export class ActorSpan {
     );
   }
 
-  private constructor(api: Api, operation: Operation, attributes: object, headers: Carrier) {
+  private constructor(
+    api: Api,
+    operation: Operation,
+    attributes: object,
+    headers: Carrier,
+    current = api.context.active(),
+  ) {
     // The HTTP instrumentation skips upgrades, so an active span could only be one that has started the server.
-    // Likewise, the timer that stops an actor still has the span of the request that started it.
+    // Likewise, the timer that stops an actor still has the span and the baggage of the request that started it.
     const isActiveStale = operation === 'upgrade' || operation === 'deactivate';
-    const active = isActiveStale ? api.context.active().deleteValue(ACTIVE_SPAN) : api.context.active();
+    const active = isActiveStale ? current.deleteValue(ACTIVE_SPAN).deleteValue(BAGGAGE) : current;
     const isFirst = active.getValue(ACTIVE_SPAN) === undefined;
     const parent = (isFirst && api.propagation?.extract(active, headers, GETTER)) || active;
     const options = { kind: KINDS[operation], attributes };
@@ -93,6 +110,20 @@ export class ActorSpan {
     this.#span = api.trace.getTracer('disgover').startSpan(`disgover.${operation}`, options, parent);
     this.#context = parent.setValue(ACTIVE_SPAN, this.#span);
     this.#becomesActive = isFirst || operation !== 'route';
+    this.#isClient = options.kind === CLIENT;
+    this.#attributes = attributes;
+  }
+
+  /** A client span for one attempt to send the request, from which service maps draw an edge. None if this is one. */
+  startSending(url: string): ActorSpan | undefined {
+    if (this.#isClient) return undefined;
+    return new ActorSpan(
+      this.#api,
+      'forward',
+      { ...this.#attributes, 'disgover.actor.host': url },
+      {},
+      this.#context,
+    );
   }
 
   /** Spans that `work` starts belong to the same trace. */
@@ -128,7 +159,12 @@ export class ActorSpan {
   }
 
   setStatusCode(status: number | undefined): void {
-    if (this.#span.isRecording()) this.#span.setAttribute('http.response.status_code', status);
+    if (status === undefined || !this.#span.isRecording()) return;
+    this.#span.setAttribute('http.response.status_code', status);
+    // By OpenTelemetry's conventions for HTTP, a 4xx is an error only for the client.
+    if (status < (this.#isClient ? 400 : 500)) return;
+    this.#span.setAttribute('error.type', String(status));
+    this.#span.setStatus({ code: STATUS_ERROR });
   }
 
   fail(error: unknown): void {

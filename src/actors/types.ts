@@ -2,6 +2,7 @@
 
 import type { CallOptions } from '../base/call-options.js';
 import type { Contact } from '../base/contracts/contact.js';
+import type { Readiness } from '../node/readiness.js';
 
 /** Why an actor stops. After `lost`, another host may soon run it, or already does. */
 export type StopReason = 'idle' | 'drain' | 'stop' | 'lost';
@@ -85,6 +86,9 @@ export interface ActorCounters {
   readonly forwarded: number;
 }
 
+/** The reasons of the node, and those of this kind of actor. */
+export type ActorsReadiness = Readiness<Readiness['reasons'][number]['name'] | 'unreachable' | 'draining'>;
+
 /** An `IncomingMessage` of `node:http`. */
 export interface HttpRequest {
   readonly rawHeaders: readonly string[];
@@ -155,7 +159,8 @@ export interface Actors<Actor, Data extends object = object> {
   /**
    * Sends an HTTP request to an actor, wherever it runs, and starts the actor if it runs nowhere. The path, by default
    * `/`, has no say in which actor gets it, and `nameOf` is not asked. `init` may be a `Request`. Redirects are not followed.
-   * @throws DisgoverError `ERR_LINK_LOST` if the actor may have seen the request; `ERR_UNSUPPORTED`; as `locate`.
+   * Each host must `attach` this kind of actor to its server, or call `route` for the path.
+   * @throws DisgoverError `ERR_LINK_LOST` if the actor may have seen the request; `ERR_BAD_OPTION`; `ERR_UNSUPPORTED`; as `locate`.
    */
   fetch(name: string, path?: string, init?: RequestInit): Promise<Response>;
   /**
@@ -200,8 +205,10 @@ export interface Actors<Actor, Data extends object = object> {
    * @throws DisgoverError `ERR_BAD_ID`.
    */
   stop(name: string): boolean;
-  /** Takes no new actors, and stops those of this host. Requests that still arrive go to other hosts. Idempotent. */
+  /** Takes no new actors, and stops those of this host. Requests and sockets that still arrive go to other hosts. Idempotent. */
   drain(): Promise<void>;
+  /** Whether this host should get traffic, and if not, why. It is cheap enough for every readiness probe. */
+  readiness(): ActorsReadiness;
   /** Adds a listener, and returns a function that removes it. Without one, `failed` becomes a process warning. */
   on<Name extends keyof ActorEvents>(name: Name, listener: (event: ActorEvents[Name]) => void): () => void;
   readonly counters: ActorCounters;

@@ -25,6 +25,11 @@ export interface LocalView {
   suspensionOf(leaseMs: number): Promise<undefined> | undefined;
   /** Asks a node for its neighbours, and for the nodes near a random key. Rejects if it does not respond. */
   nodesKnownTo(node: Contact): Promise<readonly Contact[]>;
+  /** Sends a PING for `id` to the contact's host, even over a connection that the host has dialled. Ignores the result. */
+  pingHostOf(contact: Contact, id: ContactId): void;
+  /** Each is called when a peer sends a PING for its id, which the node does not host. */
+  readonly pingListeners: { set(id: ContactId, listener: () => void): void; delete(id: ContactId): void };
+  readonly isClosed: boolean;
   /** The nodes that lookups skip at present. Simulations check that each `isSilentOrGone`. */
   skippedNodes(): readonly Contact[];
   isSilentOrGone(node: Contact): boolean;

@@ -9,6 +9,7 @@ import { limits } from '../base/limits.js';
 import type { Abortable } from '../base/runtime/abort.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { ElapsedClock } from '../base/runtime/elapsed-clock.js';
+import { LazyMap } from '../base/runtime/lazy-map.js';
 import { TickBudget } from '../base/runtime/tick-budget.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
@@ -76,7 +77,7 @@ class WithOptions {
 
 /** Each part receives the engine as its `deps`. A part's constructor may use only earlier parts. */
 export class Engine extends WithOptions {
-  #isClosed = false;
+  isClosed = false;
   readonly dispatcher: Dispatcher = new Dispatcher(this);
   /** Contacts that the application reported with `unreachable`. */
   readonly unreachable = new Quarantine(limits.unreachableDecayMs);
@@ -114,6 +115,8 @@ export class Engine extends WithOptions {
   );
   readonly pool: SessionPool = new SessionPool(this.options.transports, sessionHostOf(this), this.dialPolicy);
   readonly client = new RpcClient(this.pool, this.dispatcher);
+  /** For the reserved ids with which hosts of actors complain. Two for each kind of actor. */
+  readonly pingListeners = new LazyMap<string, () => void>();
 
   // Routing
   readonly peers: Peers = new Peers(this);
@@ -175,7 +178,7 @@ export class Engine extends WithOptions {
     if (this.options.maxLeaseMs !== undefined) await usePledges(this);
     const infos: TransportInfo[] = [];
     for (const transport of this.options.transports) {
-      if (this.#isClosed) throw new DisgoverError('CLOSED', 'the node is closed');
+      if (this.isClosed) throw new DisgoverError('CLOSED', 'the node is closed');
       const info = await transport.listen((link) => this.pool.accept(link, transport.name));
       if (info !== undefined) infos.push(info);
     }
@@ -261,7 +264,7 @@ export class Engine extends WithOptions {
 
   /** Ends all timers, sessions and listeners. Idempotent. */
   async close(): Promise<void> {
-    const sourcesClosed = this.#isClosed ? undefined : this.#end();
+    const sourcesClosed = this.isClosed ? undefined : this.#end();
     // `async` turns a throw into a rejection, so that the other transports still close.
     const closed = this.options.transports.map(async (transport) => transport.close());
     await Promise.all([sourcesClosed, ...closed]);
@@ -269,7 +272,7 @@ export class Engine extends WithOptions {
 
   /** Closes everything synchronously except the seed sources, whose promise it returns. */
   #end(): void | Promise<void> {
-    this.#isClosed = true;
+    this.isClosed = true;
     const closed = new DisgoverError('CLOSED', 'the node is closed');
     this.lookupRunner.close(closed);
     this.registrar.close();

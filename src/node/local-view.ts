@@ -1,8 +1,10 @@
 // The `LocalView` of a node.
 
+import { bytesOfContactId } from '../base/id/contact-id.js';
 import { keyOf, keyOfId } from '../base/id/key.js';
 import type { LocalView } from '../base/local-view.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
+import { isHostCopy } from '../dht/contacts/copy.js';
 import type { Engine } from './engine.js';
 
 export function localViewOfEngine(engine: Engine): LocalView {
@@ -25,6 +27,16 @@ export function localViewOfEngine(engine: Engine): LocalView {
       const targets = [peer.key, keyOf(options.runtime.randomBytes(20))];
       const replies = await Promise.all(targets.map((target) => engine.peers.findNode(peer, target)));
       return replies.flat().map(({ contact }) => contact);
+    },
+    pingHostOf({ id: hosted, transport = [] }, id) {
+      const copy = contacts.bestKnownCopy(hosted);
+      const host = copy && isHostCopy(copy) ? copy.host : undefined;
+      const node = EncodedContact.from({ id: host ?? hosted, transport });
+      engine.client.confirm(host ? node : node.addresses, { id: bytesOfContactId(id) }).catch(() => {});
+    },
+    pingListeners: engine.pingListeners,
+    get isClosed() {
+      return engine.isClosed;
     },
     skippedNodes: () => routing.quarantinedNodes().map(({ contact }) => contact),
     isSilentOrGone: (node) => engine.liveness.isSilentOrGone(EncodedContact.from(node)),

@@ -69,6 +69,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     contacts: { held: { isDeclined } },
     registrar: { confirmsDigest: no, winners: { contactForPing: hosted }, answerAbout },
     relayService: { hosts: { sessionOf: nothing, ping: passOn }, finds: { run: findFor } },
+    pingListeners: new Map(),
     indirectProbes: { probe: nothing },
     claims: { ownerships: { onPinged: nothing } },
     takeoverVotes: { onNodeJoining: nothing, onResuming: nothing },

@@ -13,6 +13,7 @@ import { failActiveSpan } from '../spans.js';
 import type { Destination, Refusal } from '../types.js';
 import { isForKey, namesActor } from './called-actor.js';
 import { emitWebSockets } from './gateway.js';
+import { UNKNOWN_KEY } from './headers.js';
 import { type Incoming, IncomingRequest } from './incoming.js';
 import { destroySoon, IncomingUpgrade } from './incoming-upgrade.js';
 import { type Content, checkedContent, refuse } from './refuse.js';
@@ -107,7 +108,7 @@ function dispatch(attachments: readonly Attachment[], arrival: Arrival): void {
   if (!namesActor(arrival.request)) return askInTurn(attachments, arrival);
   const called = attachments.find(({ settings }) => isForKey(arrival.request, settings.key));
   if (called !== undefined) follow('', called, arrival);
-  else misdirect(arrival.incoming((attachments[0] as Attachment).runtime));
+  else misdirect(arrival.incoming((attachments[0] as Attachment).runtime), UNKNOWN_KEY);
 }
 
 /** The first attachment that has a destination for the request gets it. */

@@ -2,6 +2,7 @@
 
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import type { Contact } from '../../base/contracts/contact.js';
 import type { DialGuard } from '../../base/contracts/transport.js';
 import { DisgoverError, detailOf, shown } from '../../base/errors.js';
 import { allowFirstRequest } from '../../io/sockets/first-request.js';
@@ -15,8 +16,9 @@ export interface Origin {
   readonly isSecure: boolean;
 }
 
-/** A machine that has restarted has lost its connections without a word. It answers a probe of TCP with a reset. */
-const PROBE_MS = 5_000;
+export function urlOf({ data }: Contact): unknown {
+  return (data as { readonly url?: unknown } | null | undefined)?.url;
+}
 
 /** `whose` names the URL in the message. @throws DisgoverError `ERR_BAD_URL`. */
 export function originOf(url: unknown, whose: string): Origin {
@@ -70,7 +72,7 @@ export function connect(
       socket.destroy(new DisgoverError('DIAL_FAILED', `${url}: no connection in ${timeoutMs} ms`));
     socket.on('timeout', onTimeout).on('error', onError);
     socket.once(isSecure ? 'secureConnect' : 'connect', () => {
-      socket.off('timeout', onTimeout).setTimeout(0).setNoDelay(true).setKeepAlive(true, PROBE_MS);
+      socket.off('timeout', onTimeout).setTimeout(0).setNoDelay(true);
       readOnAfterReset(socket);
       allowFirstRequest(socket);
       resolve(socket);

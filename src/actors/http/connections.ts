@@ -20,6 +20,7 @@ export interface ConnectionsDeps {
   readonly runtime: Runtime;
   /** Once a request has waited this long for a busy host, further ones are refused. */
   readonly overloadMs: number;
+  readonly leaseMs: number;
   readonly connect: () => Promise<Socket>;
 }
 
@@ -38,6 +39,8 @@ export const PERIOD_MS = 250;
 export const IDLE_MS = 2_000;
 /** Other hosts and clients connect to the host too, so we use only one of this many turns. */
 const TURNS_PER_CONNECTION = 4;
+/** The bounds of the idle time after which TCP probes a connection. Linux refuses much longer ones. */
+const [MIN_KEEP_ALIVE_MS, MAX_KEEP_ALIVE_MS] = [5_000, 3_600_000];
 
 export class Connections {
   readonly #deps: ConnectionsDeps;
@@ -56,6 +59,10 @@ export class Connections {
   #turnMs = 0;
   /** Whether the last review has found more requests waiting than the host could accept connections. */
   #isHostBusy = false;
+  #tryingSince: number | undefined;
+  /** Bounded by the requests that have run at once. */
+  readonly #openSockets = new Set<Socket>();
+  #hasKeepAlive = true;
 
   constructor(deps: ConnectionsDeps) {
     this.#deps = deps;
@@ -63,6 +70,21 @@ export class Connections {
 
   get waiting(): number {
     return this.#queue.size;
+  }
+
+  /** For how long attempts to connect have failed or hung, while no open connection has carried a request. */
+  get blockedMs(): number {
+    return this.#tryingSince === undefined ? 0 : this.#now - this.#tryingSince;
+  }
+
+  /**
+   * TCP keep-alive finds the connections that a restart or a firewall has ended without a word. But it gives up ten
+   * seconds after its first probe, however long the lease is. So it is off while the whole host is unresponsive.
+   */
+  setKeepAlive(isOn: boolean): void {
+    if (isOn === this.#hasKeepAlive) return;
+    this.#hasKeepAlive = isOn;
+    for (const socket of this.#openSockets) this.#applyKeepAlive(socket);
   }
 
   /** An open connection without a request, if there is one. */
@@ -147,7 +169,13 @@ export class Connections {
     });
   }
 
+  #applyKeepAlive(socket: Socket): void {
+    const idleMs = Math.min(Math.max(this.#deps.leaseMs, MIN_KEEP_ALIVE_MS), MAX_KEEP_ALIVE_MS);
+    socket.setKeepAlive(this.#hasKeepAlive, idleMs);
+  }
+
   #reuse(socket: Socket): void {
+    this.#tryingSince = undefined;
     if (this.#queue.size > 0) this.#served++;
     this.release(socket);
   }
@@ -163,6 +191,9 @@ export class Connections {
     const startedAt = this.#now;
     const onOpen = (socket: Socket) => {
       this.#connecting--;
+      this.#tryingSince = undefined;
+      this.#openSockets.add(socket.once('close', () => this.#openSockets.delete(socket)));
+      this.#applyKeepAlive(socket);
       this.#pathMs = Math.min(this.#pathMs, this.#now - startedAt);
       this.#new.set(socket, this.#now);
       socket.on('free', () => this.#reuse(socket)).once('close', () => this.onAnswered(socket));
@@ -173,6 +204,7 @@ export class Connections {
       this.failWaiting(error);
     };
     this.#connecting++;
+    this.#tryingSince ??= startedAt;
     this.#deps.connect().then(onOpen, onError);
   }
 }

@@ -15,11 +15,12 @@ import type { Activations } from '../activations.js';
 import { hostKeyOf } from '../host-key.js';
 import type { Locator } from '../locator.js';
 import type { Settings } from '../options.js';
+import type { Reachability } from '../reachability/reachability.js';
 import type { Reports } from '../reports.js';
 import type { ActorSpan } from '../spans.js';
-import { connect, originOf } from './connect.js';
+import { connect, originOf, urlOf } from './connect.js';
 import { Exchange, type Message, REFUSED, type Receiver } from './exchange.js';
-import { FORWARDED } from './headers.js';
+import { FORWARDED, type Purpose } from './headers.js';
 import { RemoteHost, type Target } from './remote-host.js';
 
 export interface DeliveryDeps {
@@ -28,6 +29,7 @@ export interface DeliveryDeps {
   readonly reports: Reports;
   readonly activations: Pick<Activations<unknown>, 'isRunning' | 'takesActors'>;
   readonly locator: Locator;
+  readonly reachability: Pick<Reachability, 'complain'>;
 }
 
 export interface Errand<Result> extends Receiver<Result> {
@@ -45,9 +47,13 @@ export interface Errand<Result> extends Receiver<Result> {
   onExchange(exchange: Exchange): void;
 }
 
+/** Like `REFUSED`, from a server that has no actors with the request's key. */
+const KEY_UNKNOWN = Symbol('key unknown');
 const REMEMBERED_HOSTS = 1_024;
 /** The pause before each attempt. A location is often stale once, so the second attempt follows at once. */
 const PAUSES_MS = [0, 0, 10, 50, 100, 250];
+/** A process that has just restarted also has another key, so a request gets about a second's worth of attempts. */
+const ATTEMPTS_WITH_UNKNOWN_KEY = 8;
 
 export class Delivery {
   readonly #deps: DeliveryDeps;
@@ -62,6 +68,7 @@ export class Delivery {
     const { node, locator } = this.#deps;
     const { name, signal } = errand;
     const since = node.runtime.now();
+    let unknownKeys = 0;
     for (let attempts = 0; ; ) {
       signal.throwIfAborted();
       const isLocal = errand.isLocal();
@@ -79,7 +86,11 @@ export class Delivery {
         const maySend = isLocal || host.isFresh || (await host.confirm(target));
         if (!maySend || signal.aborted) host.connections.release(socket);
         const result = maySend && !signal.aborted ? await this.#send(errand, host, socket, target) : REFUSED;
-        if (result !== REFUSED) return result;
+        if (result !== REFUSED && result !== KEY_UNKNOWN) return result as Result;
+        if (result === KEY_UNKNOWN && ++unknownKeys >= ATTEMPTS_WITH_UNKNOWN_KEY)
+          throw notAttached(host, this.#deps.settings.prefix);
+        // One refusal is normal after a move. More may mean that the URL leads to another process.
+        if (maySend && attempts > 1) host.complaints.onFailure(target);
       }
       signal.throwIfAborted();
       locator.forget(name, owner);
@@ -116,6 +127,7 @@ export class Delivery {
     return this.#deps.locator
       .wait(target.name, since, (stop) => host.waitForConnection(target, stop), signal)
       .catch((error) => {
+        if (['ERR_DIAL_FAILED', 'ERR_TLS_FAILED'].includes(error?.code)) host.complaints.onFailure(target);
         if (error?.code === 'ERR_DIAL_FAILED') return error;
         if (error?.code !== 'ERR_TIMEOUT') throw error;
         const cause = `there is no connection to its host at ${host.url}; check that url, the firewall and its load`;
@@ -124,21 +136,38 @@ export class Delivery {
   }
 
   async #send<Result>(errand: Errand<Result>, host: RemoteHost, socket: Socket, target: Target) {
-    const { activations, reports, settings } = this.#deps;
+    const { reports, settings } = this.#deps;
+    const span = errand.span?.startSending(host.url);
     let exchange: Exchange;
     try {
       const message = errand.messageTo(target.owner);
-      const purpose = errand.mayStart && !activations.takesActors ? 'activate' : 'call';
+      const purpose = this.#purposeOf(errand, host);
       exchange = new Exchange(host, socket, target, {
         ...message,
-        headers: [FORWARDED, purpose, ...(errand.span?.propagate(message.headers) ?? message.headers)],
+        headers: [
+          FORWARDED,
+          purpose,
+          ...((span ?? errand.span)?.propagate(message.headers) ?? message.headers),
+        ],
       });
     } catch (error) {
+      span?.fail(error);
+      span?.end();
       host.connections.release(socket);
       throw error;
     }
     errand.onExchange(exchange);
-    const result = await exchange.send(errand);
+    let result: Result | typeof REFUSED;
+    try {
+      result = await exchange.send(errand);
+      span?.setStatusCode(exchange.status);
+    } catch (error) {
+      if (!errand.signal.aborted) host.complaints.onFailure(target);
+      span?.fail(error);
+      throw error;
+    } finally {
+      span?.end();
+    }
     errand.span?.setStatusCode(exchange.status);
     if (result !== REFUSED && host.url !== settings.url) reports.counts.forwarded++;
     if (result === REFUSED && !exchange.isRepeatable)
@@ -146,7 +175,13 @@ export class Delivery {
         'BUSY',
         `${quote(target.name)} has moved, and the body is too large to be sent again`,
       );
-    return result;
+    return exchange.isKeyUnknown ? KEY_UNKNOWN : result;
+  }
+
+  #purposeOf({ mayStart }: Errand<unknown>, host: RemoteHost): Purpose {
+    const { activations, settings } = this.#deps;
+    if (host.url === settings.url) return 'own';
+    return mayStart && !activations.takesActors ? 'activate' : 'call';
   }
 
   /** @throws if the request may not wait any longer. `failure` then tells more than a timeout would. */
@@ -184,6 +219,7 @@ export class Delivery {
       timeoutMs,
       overloadMs,
       connect: () => connect(origin, { guard, tls, tlsMistake, timeoutMs }),
+      complain: ({ owner }, complaint) => this.#deps.reachability.complain(owner, complaint),
       lateMs: () => locator.lateMs,
       hasName: (target) => this.#hasName(target),
       isStillAt: (target) => this.#isStillAt(target),
@@ -209,12 +245,15 @@ export class Delivery {
   }
 }
 
-function urlOf({ data }: Contact): unknown {
-  return (data as { readonly url?: unknown } | null | undefined)?.url;
-}
-
 function isSameProcess(a: Contact, b: Contact): boolean {
   return urlOf(a) === urlOf(b) && hostKeyOf(a) === hostKeyOf(b);
+}
+
+function notAttached(host: RemoteHost, prefix: string): DisgoverError {
+  return new DisgoverError(
+    'BAD_OPTION',
+    `actors: fetch needs attach, but the server at ${host.url} does not have the actors of ${quote(prefix)}: call attach(server, () => undefined) for them at every host. If you do, that url leads to another process`,
+  );
 }
 
 function keepsRefusing(host: RemoteHost, name: string): DisgoverError {

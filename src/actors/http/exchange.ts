@@ -7,7 +7,7 @@ import { DisgoverError } from '../../base/errors.js';
 import { Body } from './body.js';
 import { requestFailure } from './connect.js';
 import { IDLE_MS } from './connections.js';
-import { isMisdirected } from './headers.js';
+import { isMisdirected, MISDIRECTED, UNKNOWN_KEY } from './headers.js';
 import type { RemoteHost, Target, Watched } from './remote-host.js';
 
 export interface Message {
@@ -38,6 +38,8 @@ export class Exchange implements Watched {
   readonly name: string;
   readonly owner: Contact;
   readonly outgoing: ClientRequest;
+  /** Whether the server has refused the request because it has no actors with its key. */
+  isKeyUnknown = false;
   readonly #host: RemoteHost;
   readonly #socket: Socket;
   readonly #message: Message;
@@ -98,6 +100,7 @@ export class Exchange implements Watched {
     return new Promise((resolve, reject) => {
       const accept = (answer: IncomingMessage, pass: () => Result) => {
         this.#answer = answer;
+        host.complaints.onResponse(this, answer.statusCode as number);
         host.onServed();
         try {
           body?.commit();
@@ -117,6 +120,7 @@ export class Exchange implements Watched {
         host.connections.onAnswered(this.#socket);
         if (!this.#mayReuseAfter(answer, sentBefore)) this.#closeAfterUse();
         if (!isMisdirected(answer)) return accept(answer, () => receiver.onResponse(answer, this));
+        this.isKeyUnknown = answer.headers[MISDIRECTED] === UNKNOWN_KEY;
         body?.rewind();
         if (outgoing.writableEnded) answer.resume();
         else this.abort();

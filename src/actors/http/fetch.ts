@@ -79,7 +79,9 @@ export async function fetchActor(
 function failureOf(stream: Readable, signal: AbortSignal | undefined): AbortSignal {
   const failure = new AbortController();
   stream.on('error', (error) => failure.abort(error));
-  return signal === undefined ? failure.signal : AbortSignal.any([signal, failure.signal]);
+  if (signal === undefined) return failure.signal;
+  // On Node.js 20, `any` holds its sources weakly, so a garbage collection would cancel an `AbortSignal.timeout`.
+  return Object.assign(AbortSignal.any([signal, failure.signal]), { source: signal });
 }
 
 function keyOf(owner: Contact, name: string): string {

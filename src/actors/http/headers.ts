@@ -15,9 +15,13 @@ export const ACTOR = 'disgover-actor';
 export const NAME = 'disgover-name';
 /** On a response with the status 421: no actor has seen the request. */
 export const MISDIRECTED = 'disgover-misdirected';
+/** Its value if no kind of actor at the server has the request's key. */
+export const UNKNOWN_KEY = 'key';
+/** On the response to a probe, or to the request for one: `yes` or `no`. */
+export const REACHED = 'disgover-reached';
 
-/** `call`: only for an actor that the receiver has. `activate`: the receiver should also start it. */
-export type Purpose = 'call' | 'activate';
+/** `call`: only for an actor that the receiver has. `activate`: the receiver should also start it. `own`: a `call` to itself. */
+export type Purpose = 'call' | 'activate' | 'own';
 
 const OWN: ReadonlySet<string> = new Set([FORWARDED, EXPECT, ACTOR, NAME]);
 const CODINGS = 'transfer-encoding';

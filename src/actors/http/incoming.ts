@@ -16,6 +16,8 @@ export interface Incoming extends Connection {
   readonly body: Body | undefined;
   /** Whether it would keep its actor busy for ever, like a socket or a stream of events. */
   readonly isEndless: boolean;
+  /** Whether its response has begun. */
+  readonly isAnswered: boolean;
   /** Whether the server has left it to the application to answer the header `Expect`. */
   readonly hasOpenExpectation: boolean;
   /** For an upgrade, it is the refusal, and closes the socket. @throws if another response has the socket. */
@@ -100,6 +102,10 @@ export class IncomingRequest extends RequestParts implements Incoming {
       socket.once('close', close);
       response.once('socket', () => socket.off('close', close));
     });
+  }
+
+  get isAnswered(): boolean {
+    return this.response.headersSent;
   }
 
   get isEndless(): boolean {

@@ -40,6 +40,7 @@ export class Intake {
   // Bounded by `maxWaiting`.
   readonly #queue = new Set<Waiter>();
   #refusedAt = Number.NEGATIVE_INFINITY;
+  #swampedAt = Number.NEGATIVE_INFINITY;
   #sliceStartedAt: number | undefined;
   #hasAcceptedInThisTurn = false;
   /** For how long each turn has accepted a connection. `undefined` if the last one has not. */
@@ -63,6 +64,11 @@ export class Intake {
       this.#hasAcceptedInThisTurn = true;
       this.#watchTurn();
     });
+  }
+
+  /** When it has last refused a request, or connections have last queued in the kernel. */
+  get overloadedAt(): number {
+    return Math.max(this.#refusedAt, this.#swampedAt);
   }
 
   /** Whether a request may start now. */
@@ -112,6 +118,7 @@ export class Intake {
     this.#turnEndedAt = now;
     this.#acceptingMs = this.#hasAcceptedInThisTurn ? (this.#acceptingMs ?? -turnMs) + turnMs : undefined;
     this.#hasAcceptedInThisTurn = false;
+    if ((this.#acceptingMs ?? 0) >= MAX_TURN_MS) this.#swampedAt = now;
     if (this.#acceptingMs !== undefined) this.#watchTurn();
     for (const waiter of this.#queue) {
       const isInTime = this.#runtime.now() < waiter.until;

@@ -22,10 +22,17 @@ describe('the connections to a host', () => {
       const socket = Object.assign(new PassThrough(), {
         ref: () => socket,
         unref: () => socket,
+        setKeepAlive: () => socket,
       }) as unknown as Socket;
       return opened[opened.push(socket) - 1] as Socket;
     };
-    connections = new Connections({ url: 'http://owner', runtime: clock, overloadMs: 3_000, connect });
+    connections = new Connections({
+      url: 'http://owner',
+      runtime: clock,
+      overloadMs: 3_000,
+      leaseMs: 60_000,
+      connect,
+    });
   });
 
   async function request(count: number): Promise<void> {

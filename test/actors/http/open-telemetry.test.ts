@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, Server } from 'node:http';
-import { SpanStatusCode, trace } from '@opentelemetry/api';
+import { propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { ReadableSpan } from '@opentelemetry/sdk-trace-node';
 import { expect } from 'chai';
 import { ActorHosts, firstSegmentOf, join, post } from '../../support/actor-hosts.js';
@@ -35,7 +35,7 @@ describe('actors with OpenTelemetry', () => {
       const [owner, front] = await hosts.ownerAndFront(options, options);
       hosts.handle = async (_request, response) => response.end(trace.getActiveSpan()?.spanContext().spanId);
       const { text } = await post(front, '/a', '', { TraceParent: traceparent });
-      expect((await spanAt('POST > disgover.route > POST')).spanContext()).to.include({
+      expect((await spanAt('POST > disgover.route > disgover.forward > POST')).spanContext()).to.include({
         traceId,
         spanId: text,
       });
@@ -73,6 +73,29 @@ describe('actors with OpenTelemetry', () => {
     expect((await spanAt('disgover.deactivate')).parentSpanContext).to.equal(undefined);
   });
 
+  it("keep a client's baggage from `deactivate`", async () => {
+    const users: unknown[] = [];
+    const note = () => users.push(propagation.getActiveBaggage()?.getEntry('user')?.value);
+    const host = await hosts.start({ ...byPath, activate: note, deactivate: note, idleMs: 50 });
+    await post(host, '/a', '', { baggage: 'user=ada' });
+    await spanAt('disgover.deactivate');
+    expect(users).to.deep.equal(['ada', undefined]);
+  });
+
+  it('send from client spans, for which a 500 is an error', async () => {
+    const [, front] = await hosts.ownerAndFront(byPath, byPath);
+    hosts.handle = async (_request, response) => response.writeHead(500).end();
+    await Promise.all([post(front, '/a'), front.rooms.fetch('a')]);
+    for (const path of ['POST > disgover.route > disgover.forward', 'disgover.fetch']) {
+      const { kind, status, attributes } = await spanAt(path);
+      expect([kind, status.code, attributes['error.type']]).to.deep.equal([
+        SpanKind.CLIENT,
+        SpanStatusCode.ERROR,
+        '500',
+      ]);
+    }
+  });
+
   const fail = () => {
     throw new RangeError('no database');
   };
@@ -95,14 +118,14 @@ describe('actors with OpenTelemetry', () => {
     hosts.handle = fail;
     await post(front, '/a');
     await front.rooms.fetch('b').catch(() => {});
-    for (const path of ['POST > disgover.route > POST', 'disgover.fetch'])
+    for (const path of ['POST > disgover.route > disgover.forward > POST', 'disgover.fetch'])
       expect((await spanAt(path)).events[0]?.attributes).to.include({ 'exception.message': 'no database' });
   });
 
   it('show the handshake of a WebSocket at both hosts, while the socket is open', async () => {
     const [, front] = await hosts.ownerAndFront(byPath, byPath);
     await join(front);
-    const span = await spanAt('GET > disgover.upgrade > disgover.upgrade');
+    const span = await spanAt('GET > disgover.upgrade > disgover.forward > disgover.upgrade');
     expect(span.attributes).to.include({ 'disgover.actor.name': 'a' });
   });
 

@@ -1,5 +1,7 @@
+import { Socket } from 'node:net';
 import { expect } from 'chai';
 import { RemoteHost, type RemoteHostDeps } from '../../../src/actors/http/remote-host.js';
+import { AbortScope } from '../../../src/base/runtime/abort.js';
 import { idOf } from '../../../src/index.js';
 import { VirtualRuntime } from '../../../src/testing/index.js';
 
@@ -10,6 +12,7 @@ async function secondsUntilAbandoned(hasName: boolean): Promise<number | undefin
     runtime,
     leaseMs: 5_000,
     timeoutMs: 20_000,
+    complain() {},
     lateMs: () => 250,
     hasName: async () => hasName,
   };
@@ -23,6 +26,44 @@ async function secondsUntilAbandoned(hasName: boolean): Promise<number | undefin
   await runtime.advance(120_000);
   return seconds;
 }
+
+describe('the sockets that lead to a host', () => {
+  const target = { name: 'a', owner: { id: idOf('a') } };
+  const hostWith = (more: Partial<RemoteHostDeps>) =>
+    new RemoteHost({
+      leaseMs: 60_000,
+      lateMs: () => 250,
+      isStillAt: async () => false,
+      ...more,
+    } as RemoteHostDeps);
+
+  it('are all given up together once it has released their names', async () => {
+    const [runtime, abandoned] = [new VirtualRuntime(), new Set()];
+    const host = hostWith({ runtime, hasName: async () => false });
+    for (let i = 0; i < 100; i++)
+      host.add({ ...target, name: `${i}`, isAnswered: true, abandon: () => abandoned.add(i) });
+    await runtime.advance(1_500);
+    expect(abandoned.size).to.equal(100);
+  });
+
+  it('have no TCP keep-alive while it is unresponsive, so that the lease decides', async () => {
+    const [runtime, delays] = [new VirtualRuntime(), [] as unknown[]];
+    const socket = Object.assign(new Socket(), {
+      setKeepAlive: (isOn: boolean, ms: number) => delays.push(isOn && ms),
+    });
+    const host = hostWith({
+      runtime,
+      connect: async () => socket,
+      hasName: () => runtime.sleep(18_000).then(() => true),
+    });
+    await host.waitForConnection(target, new AbortScope());
+    host.add({ ...target, isAnswered: true, abandon() {} });
+    await runtime.advance(3_000);
+    expect(delays).to.deep.equal([60_000, false]);
+    await runtime.advance(17_000);
+    expect(delays).to.deep.equal([60_000, false, 60_000]);
+  });
+});
 
 describe('a forwarded request that gets no response', () => {
   it('keeps waiting while its host has the actor, since a handler may take any time', async () => {

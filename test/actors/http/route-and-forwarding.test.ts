@@ -200,14 +200,16 @@ describe('actors over HTTP', () => {
       await until(() => open === 0);
     });
 
-    it('of an `EventSource` does not delay a drain', async () => {
+    it('of an `EventSource` does not delay a drain, and leads through the drained host until its server closes', async () => {
       const [owner, front] = await hosts.ownerAndFront({ graceMs: 600_000 });
       hosts.handle = async (_request, response) => response.write('data: 1\n\n');
       const stream = await fetch(`${front.url}/a`, { headers: { accept: 'text/event-stream' } });
       await owner.rooms.drain();
       expect(await stream.text().catch(() => 'closed')).to.equal('closed');
-      const late = fetch(`${owner.url}/a`, { headers: { accept: 'text/event-stream' } });
-      expect(await late.catch(() => 'closed')).to.equal('closed');
+      const late = await fetch(`${owner.url}/a`, { headers: { accept: 'text/event-stream' } });
+      expect(late.headers.get('actor-host')).to.equal('1');
+      await once(owner.server.close(), 'close');
+      await Promise.allSettled([late.text()]);
     });
 
     it('of an `EventSource` gets no error status if its owner drains before the first event', async () => {

@@ -14,7 +14,7 @@ describe('upgrades to actors', () => {
   afterEach(() => hosts.close());
 
   describe('an upgrade that waits for its actor', () => {
-    it('gets 503 when the host that forwards it has drained', async () => {
+    it('gets 503 when the host that forwards it has drained and closes its server', async () => {
       const [begun, activated] = [withResolvers(), withResolvers<number>()];
       const activate = () => {
         begun.resolve();
@@ -26,6 +26,7 @@ describe('upgrades to actors', () => {
       const joining = join(front).catch(String);
       await once(owner.server, 'upgrade');
       await front.rooms.drain();
+      front.server.close();
       expect(await joining).to.include('503');
       activated.resolve(0);
       await located;
@@ -90,15 +91,30 @@ describe('upgrades to actors', () => {
       await until(() => owner.rooms.counters.deactivated === 1);
     });
 
-    it('closes when a host on its way drains, so that its server can close', async () => {
+    it('leads through a drained host until that closes its server', async () => {
       const [owner, front] = await hosts.ownerAndFront();
       await front.rooms.locate('b');
       const sockets = [await join(front, '/a'), await join(owner, '/b')];
       await owner.rooms.drain();
-      await Promise.all(sockets.map(({ closed }) => closed));
+      await sockets[0]?.closed;
       expect(await post(owner, '/a')).to.include({ status: 200, host: '1' });
-      expect(await join(owner).catch(String)).to.include('503');
+      sockets.push(await join(owner));
+      expect(sockets.map(({ socket }) => socket.readyState === socket.OPEN)).to.deep.equal([
+        false,
+        true,
+        true,
+      ]);
       await once(owner.server.close(), 'close');
+      await Promise.all(sockets.map(({ closed }) => closed));
+    });
+
+    it('closes when a drained host on its way closes its node, which then refuses handshakes @slow', async () => {
+      const [, front] = await hosts.ownerAndFront();
+      await front.rooms.drain();
+      const { closed } = await join(front);
+      await front.node.close();
+      await closed;
+      expect(await join(front).catch(String)).to.include('503');
     });
 
     it('closes when its owner has become unresponsive', async () => {

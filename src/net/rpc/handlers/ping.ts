@@ -41,6 +41,7 @@ export interface PingDeps {
   readonly pool: { now(): number; msSinceFrameOf(node: EncodedContact): number | undefined };
   readonly indirectProbes: { probe(suspect: EncodedContact): Promise<void> | undefined };
   readonly claims: { readonly ownerships: { onPinged(id: ContactId): void } };
+  readonly pingListeners: { get(id: ContactId): (() => void) | undefined };
   readonly groupTerms?: object | undefined;
   readonly ledger?: { apply(changes: BookChanges, from: ContactId): Pledged } | undefined;
   readonly watchers: undefined | { poll(poll: Poll, watcher: Session): Promise<WatchNotices> };
@@ -49,7 +50,18 @@ export interface PingDeps {
 export function answerPing(
   { requestId, id, digests, question, poll, suspect, probe, book }: Ping,
   asker: Session,
-  { self, registrar, relayService, watchers, pool, indirectProbes, claims, groupTerms, ledger }: PingDeps,
+  {
+    self,
+    registrar,
+    relayService,
+    watchers,
+    pool,
+    indirectProbes,
+    claims,
+    groupTerms,
+    ledger,
+    pingListeners,
+  }: PingDeps,
 ): Pong | Refusal | Promise<Pong> {
   // A response without `pledged` would count as a pledge, which is right only for a node that has no `maxLeaseMs`.
   if (book && groupTerms && !ledger) return new Refusal('RATE_LIMITED', 'this node does not listen yet');
@@ -76,6 +88,7 @@ export function answerPing(
     claims.ownerships.onPinged(asked);
     return { type: 'pong', requestId, contact };
   }
+  pingListeners.get(asked)?.();
   // A question that names another host is for a relay, even if the relay has registered the id, too.
   const isForUs = question !== undefined && (question.host === undefined || question.host === node.id);
   const own = isForUs ? registrar.answerAbout(asked, question) : undefined;

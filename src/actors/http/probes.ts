@@ -1,0 +1,101 @@
+// The two requests with which hosts test a URL: one asks a witness to probe it, and the other is that probe.
+//
+// A probe counts only if the asking process itself answers it, since a sidecar or a wrong process accepts connections
+// too. Both requests look like a `fetch` of a reserved name. So they need the receiver's key, never reach `nameOf` or
+// the application, and get the status 400 from an earlier release.
+
+import { ClientRequest } from 'node:http';
+import type { Contact } from '../../base/contracts/contact.js';
+import { DisgoverError } from '../../base/errors.js';
+import { abortable, withTimeout } from '../../base/runtime/abort.js';
+import type { Disgover } from '../../node/disgover.js';
+import { hostKeyOf } from '../host-key.js';
+import type { Settings } from '../options.js';
+import { HOST_PREFIX } from '../other-hosts.js';
+import { probeMsOf, type Verdict } from '../reachability/self-check.js';
+import { actorHeader } from './called-actor.js';
+import { connect, originOf, requestFailure, urlOf } from './connect.js';
+import { ACTOR, FORWARDED, REACHED } from './headers.js';
+import type { Incoming } from './incoming.js';
+import { respond } from './refuse.js';
+
+export interface ProbesDeps {
+  readonly node: Pick<Disgover, 'runtime' | 'dialGuard'>;
+  readonly settings: Settings;
+}
+
+const PROBE = `${HOST_PREFIX}probe`;
+/** The asker's URL and key follow. */
+const DIAL = `${HOST_PREFIX}dial `;
+/** It only tells the reader of a proxy's log what the request is. */
+const PATH = '/.disgover/probe';
+const MAX_RUNNING = 32;
+/** Any other error, such as one of the dial policy, means that the witness has not tried. */
+const FAILURES: ReadonlySet<unknown> = new Set([
+  'ERR_DIAL_FAILED',
+  'ERR_TLS_FAILED',
+  'ERR_LINK_LOST',
+  'ERR_TIMEOUT',
+]);
+
+export function isAboutProbe(name: string): boolean {
+  return name === PROBE || name.startsWith(DIAL);
+}
+
+export class Probes {
+  readonly #deps: ProbesDeps;
+  #running = 0;
+
+  constructor(deps: ProbesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Rejects if the witness cannot be reached. */
+  async ask(witness: Contact): Promise<Verdict> {
+    const { url, key, leaseMs } = this.#deps.settings;
+    const question = `${DIAL}${originOf(url, 'actors: url').url} ${key}`;
+    return this.#send(urlOf(witness), hostKeyOf(witness), question, 2 * probeMsOf(leaseMs));
+  }
+
+  /** Responds to either request, whose key the caller has checked. */
+  async answer(name: string, incoming: Incoming): Promise<void> {
+    const [, url, key] = name.split(' ');
+    const verdict = name === PROBE || (await this.#probe(url, key));
+    const headers = verdict === undefined ? {} : { [REACHED]: verdict ? 'yes' : 'no' };
+    respond(incoming, { status: 204, message: '' }, { headers });
+  }
+
+  async #probe(url: unknown, key: string | undefined): Promise<Verdict> {
+    if (this.#running >= MAX_RUNNING || !/^[\w.-]+$/.test(key ?? '')) return undefined;
+    this.#running++;
+    try {
+      return (await this.#send(url, key, PROBE, probeMsOf(this.#deps.settings.leaseMs))) === true;
+    } catch (error) {
+      return FAILURES.has((error as DisgoverError).code) ? false : undefined;
+    } finally {
+      this.#running--;
+    }
+  }
+
+  /** Uses a new connection, since a firewall may spare the established ones. */
+  async #send(url: unknown, key: string | undefined, name: string, ms: number): Promise<Verdict> {
+    // Release 0.5.0 has no key, and would pass the request to its application.
+    if (key === undefined) return undefined;
+    const { node, settings } = this.#deps;
+    const origin = originOf(url, 'the url of a host');
+    const actor = actorHeader(key, { name, isFromDeactivate: false });
+    const headers = { host: new URL(origin.url).host, [FORWARDED]: 'call', [ACTOR]: actor };
+    const reason = () => new DisgoverError('TIMEOUT', `${origin.url} has not responded in ${ms} ms`);
+    return withTimeout({ timers: node.runtime, ms, reason }, async (late) => {
+      const socket = await connect(origin, { guard: node.dialGuard, tls: settings.tls, timeoutMs: ms });
+      const reached = new Promise((resolve, reject) => {
+        new ClientRequest({ createConnection: () => socket, path: PATH, headers })
+          .on('response', (response) => resolve(response.headers[REACHED]))
+          .on('error', (cause) => reject(requestFailure(origin.url, socket, cause)))
+          .end();
+      });
+      const value = await abortable(reached, late).finally(() => socket.destroy());
+      return value === undefined ? undefined : value === 'yes';
+    });
+  }
+}

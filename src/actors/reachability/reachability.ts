@@ -1,0 +1,138 @@
+// Connects the self-check of one kind of actor to its node, to its actors and to the other kinds at its `url`.
+//
+// Those kinds share their evidence: a complaint about one starts the checks of all, and a request for one vetoes for all.
+// But each decides with its own witnesses, because only they can take its actors.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import { type ContactId, idOf } from '../../base/id/contact-id.js';
+import type { LocalView } from '../../base/local-view.js';
+import type { Disgover } from '../../node/disgover.js';
+import type { Activations } from '../activations.js';
+import { hostKeyOf } from '../host-key.js';
+import type { Settings } from '../options.js';
+import { HOST_PREFIX, type OtherHosts } from '../other-hosts.js';
+import type { Reports } from '../reports.js';
+import { COMPLAINTS, type Complaint } from './complaints.js';
+import { type Reach, SelfCheck, type Verdict } from './self-check.js';
+
+export interface ReachabilityDeps {
+  readonly node: Disgover;
+  readonly view: Pick<LocalView, 'alarms' | 'pingListeners' | 'pingHostOf'>;
+  readonly settings: Settings;
+  readonly reports: Reports;
+  readonly otherHosts: Pick<OtherHosts, 'currentOffers'>;
+  readonly activations: Pick<Activations<unknown>, 'setAside'>;
+}
+
+/** A server at which this host answers the probes of witnesses. */
+export interface Endpoint {
+  /** Asks the host with this offer to probe our URL. */
+  ask(witness: Contact): Promise<Verdict>;
+  /** When it was last so busy that the kernel may have dropped connections, as a firewall does. */
+  overloadedAt(): number;
+}
+
+const kindsAt = new WeakMap<Disgover, Set<Reachability>>();
+
+export class Reachability {
+  /** Without one, every probe would fail, so nothing is checked. */
+  readonly endpoints = new Set<Endpoint>();
+  readonly #deps: ReachabilityDeps;
+  readonly #check: SelfCheck;
+  /** The requests of other hosts that are running here. Bounded by the connections of the application's server. */
+  readonly #running = new Set<{ readonly isAnswered: boolean }>();
+  #arrivedAt = Number.NEGATIVE_INFINITY;
+  #isClosed = false;
+
+  /** One for each kind of actor that has not drained. */
+  static allAt(node: Disgover): readonly Reachability[] {
+    return [...(kindsAt.get(node) ?? [])];
+  }
+
+  constructor(deps: ReachabilityDeps) {
+    const { node, view, settings } = deps;
+    this.#deps = deps;
+    this.#check = new SelfCheck({
+      runtime: node.runtime,
+      alarms: view.alarms,
+      leaseMs: settings.leaseMs,
+      askWitnesses: () => this.#askWitnesses(),
+      vetoedAt: () => Math.max(...this.#kindsAtUrl().map((kind) => kind.#vetoedAt())),
+      onChange: (reach) => this.#onChange(reach),
+    });
+    kindsAt.set(node, new Set([...Reachability.allAt(node), this]));
+    for (const complaint of COMPLAINTS)
+      view.pingListeners.set(this.#idOf(complaint), () => this.#onComplaint(complaint));
+  }
+
+  /** `undefined` unless other hosts cannot reach this one. */
+  get problem(): string | undefined {
+    const { reach } = this.#check;
+    if (reach === 'reachable') return undefined;
+    const { url } = this.#deps.settings;
+    const finding =
+      reach === 'aside'
+        ? `other hosts cannot reach this host at ${url}, so it leaves its actors to them`
+        : `another host cannot reach this host at ${url}, which keeps its actors unless a second one fails too`;
+    return `${finding}: check that url, the firewall, the certificate and any sidecar`;
+  }
+
+  /** A complaint is a PING for a reserved name, which an earlier release simply does not have. */
+  complain(owner: Contact, complaint: Complaint): void {
+    const { view, settings } = this.#deps;
+    if (hostKeyOf(owner) === settings.key) this.#onComplaint(complaint);
+    else view.pingHostOf(owner, this.#idOf(complaint));
+  }
+
+  /** A request of a host has arrived. One of this very host passes no firewall, and so vetoes nothing. */
+  onRequest(request: { readonly isAnswered: boolean }, isOwn = false): void {
+    if (!isOwn) this.#arrivedAt = this.#deps.node.runtime.now();
+    this.#running.add(request);
+  }
+
+  onRequestEnded(request: { readonly isAnswered: boolean }): void {
+    this.#running.delete(request);
+  }
+
+  close(): void {
+    const { node, view } = this.#deps;
+    this.#isClosed = true;
+    kindsAt.get(node)?.delete(this);
+    for (const complaint of COMPLAINTS) view.pingListeners.delete(this.#idOf(complaint));
+  }
+
+  #onComplaint(complaint: Complaint): void {
+    // A slow handler, such as a long poll, explains the silence.
+    if (complaint === 'unanswered') for (const { isAnswered } of this.#running) if (!isAnswered) return;
+    for (const kind of this.#kindsAtUrl()) kind.#check.onComplaint();
+  }
+
+  #askWitnesses(): Promise<Verdict>[] {
+    const { settings, otherHosts } = this.#deps;
+    const [endpoint] = this.endpoints;
+    // Nobody needs to reach a gateway.
+    if (endpoint === undefined || this.#isClosed || settings.maxActors === 0) return [];
+    return otherHosts.currentOffers().map((asked) => asked.then((offer) => offer && endpoint.ask(offer)));
+  }
+
+  #onChange(reach: Reach): void {
+    const { settings, reports, activations } = this.#deps;
+    const { problem } = this;
+    const lasts = () => this.#check.reach === reach;
+    if (problem !== undefined) reports.onUnreachable(settings.url, problem, lasts);
+    activations.setAside(reach === 'aside');
+  }
+
+  #vetoedAt(): number {
+    return Math.max(this.#arrivedAt, ...[...this.endpoints].map((endpoint) => endpoint.overloadedAt()));
+  }
+
+  #kindsAtUrl(): Reachability[] {
+    const { node, settings } = this.#deps;
+    return Reachability.allAt(node).filter((kind) => kind.#deps.settings.url === settings.url);
+  }
+
+  #idOf(complaint: Complaint): ContactId {
+    return idOf(this.#deps.settings.prefix + HOST_PREFIX + complaint);
+  }
+}

@@ -1,0 +1,91 @@
+import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
+import { createServer, type Socket } from 'node:net';
+import { expect } from 'chai';
+import { idOf } from '../../../src/index.js';
+import { ActorHosts, connectTo, firstSegmentOf, post } from '../../support/actor-hosts.js';
+import { freePort } from '../../support/free-port.js';
+import { until } from '../../support/until.js';
+
+const faults: Record<string, (socket: Socket) => void> = {
+  'hangs up': (socket) => socket.destroy(),
+  'responds with 503': (socket) => socket.once('data', () => socket.end('HTTP/1.1 503 No Upstream\r\n\r\n')),
+  'is silent': (socket) => socket.resume(),
+};
+
+async function standsAsideAndReturns(label: string, fault: (socket: Socket) => void): Promise<void> {
+  const hosts = new ActorHosts();
+  const options = { nameOf: firstSegmentOf, leaseMs: 4_000 };
+  const [port, sockets, stops] = [await freePort(), [] as Socket[], [] as string[]];
+  const kept = (socket: Socket) => sockets[sockets.push(socket.on('error', () => {})) - 1] as Socket;
+  let accept = fault;
+  const sidecar = createServer((socket) => accept(kept(socket))).listen(port, '127.0.0.1');
+  let calling: NodeJS.Timeout | undefined;
+  try {
+    const owner = await hosts.start({ ...options, url: `http://127.0.0.1:${port}` });
+    const [front] = [await hosts.start(options), await hosts.start(options)];
+    owner.rooms.on('deactivated', ({ reason }) => stops.push(reason));
+    await owner.rooms.locate('a');
+    calling = setInterval(() => post(front, '/a').catch(() => {}), 400);
+    await until(() => hosts.seen.length > 0);
+    expect(stops, label).to.deep.equal(['drain']);
+    expect(
+      owner.rooms.readiness().reasons.map(({ name }) => name),
+      label,
+    ).to.deep.equal(['unreachable']);
+    expect(
+      owner.node.snapshot().warnings.map(({ condition }) => condition),
+      label,
+    ).to.include('urlUnreachable');
+    expect((await post(owner, '/b')).host, label).to.be.oneOf(['1', '2']);
+    accept = (socket) => socket.pipe(kept(connectTo(owner))).pipe(socket);
+    await until(() => owner.rooms.readiness().isReady);
+    for (const host of [owner, front]) expect((await post(host, '/c')).host, label).to.equal('0');
+  } finally {
+    clearInterval(calling);
+    await hosts.close();
+    sidecar.close();
+    for (const socket of sockets) socket.destroy();
+  }
+}
+
+describe('a host whose sidecar accepts connections and then fails', () => {
+  it('hands its actors over, and takes new ones after the repair @slow', () =>
+    Promise.all(Object.entries(faults).map((entry) => standsAsideAndReturns(...entry)))).timeout(120_000);
+});
+
+describe('a witness', () => {
+  it('probes only for a host with its key, and counts only the response of the asking process', async () => {
+    const hosts = new ActorHosts();
+    const start = async () => {
+      const host = await hosts.start({ nameOf: firstSegmentOf });
+      const offer = await host.node.ping({ ...host.node.contact, id: idOf(`room/.host/${host.node.id}`) });
+      return { url: host.url, key: offer?.actorKey };
+    };
+    const port = await freePort();
+    let requests = 0;
+    const other = createHttpServer((_request, response) => response.end(`${++requests}`));
+    try {
+      await once(other.listen(port, '127.0.0.1'), 'listening');
+      const [witness, asker] = [await start(), await start()];
+      const ask = async (url: string, key = witness.key) => {
+        const headers = {
+          'disgover-actor': `${key} ${encodeURIComponent(`.host/dial ${url} ${asker.key}`)}`,
+        };
+        const response = await fetch(witness.url, { headers });
+        return response.headers.get('disgover-reached') ?? response.status;
+      };
+      expect(await ask(`http://127.0.0.1:${port}`, 'guess')).to.equal(421);
+      // The dial policy allows no host names.
+      expect([await ask(`http://localhost:${port}`), await ask('nonsense'), requests]).to.deep.equal([
+        204, 204, 0,
+      ]);
+      const urls = [asker.url, witness.url, `http://127.0.0.1:${port}`];
+      expect(await Promise.all(urls.map((url) => ask(url)))).to.deep.equal(['yes', 'no', 'no']);
+      expect([hosts.seen, hosts.failures]).to.deep.equal([[], []]);
+    } finally {
+      other.close();
+      await hosts.close();
+    }
+  });
+});
