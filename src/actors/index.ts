@@ -56,9 +56,9 @@ export function actors<Actor, Data extends object = object>(
   const deactivations = new Deactivations(node.runtime);
   const shared = { node, view, settings, reports, otherHosts, deactivations };
   const activations = new Activations({ ...shared, hooks: options });
-  const locator = new Locator({ ...shared, activations });
   const reachability = new Reachability({ ...shared, activations });
-  const probes = new Probes(shared);
+  const locator = new Locator({ ...shared, activations, failedPings: reachability.failedPings });
+  const probes = new Probes({ ...shared, reachability });
   const delivery = new Delivery({ ...shared, activations, locator, reachability });
   const router = new Router({ ...shared, activations, locator, delivery, reachability, probes });
   if (settings.url !== undefined) rememberUrls();
@@ -94,7 +94,11 @@ export function actors<Actor, Data extends object = object>(
   function attachTo(server: Server, nameOf: Attachment['nameOf']): () => void {
     const detach = attach(server, { ...shared, runtime: node.runtime, router, nameOf });
     const intake = Intake.of(server, node.runtime);
-    const endpoint = { ask: probes.ask.bind(probes), overloadedAt: () => intake.overloadedAt };
+    const endpoint = {
+      ask: probes.ask.bind(probes),
+      tellUndialled: probes.tellUndialled.bind(probes),
+      overloadedAt: () => intake.overloadedAt,
+    };
     reachability.endpoints.add(endpoint);
     return () => {
       reachability.endpoints.delete(endpoint);

@@ -82,6 +82,13 @@ export class Reports {
     this.#node.raise({ name: 'urlUnreachable', key, warning, fields, lasts, isLoud: true });
   }
 
+  onUndialled(): void {
+    const detail =
+      "another host reaches this host's url, but not its node, so it finds these actors slowly: check the firewall for the node's port";
+    const warning = new DisgoverError('DIAL_FAILED', detail);
+    this.#node.raise({ name: 'undiallable', key: 'actors', warning, isLoud: true });
+  }
+
   onFull(maxActors: number): void {
     const detail = `this host runs maxActors: ${maxActors} of ${quote(this.#prefix)}, and leaves new ones to other hosts: raise that limit, or add hosts`;
     this.#raise({

@@ -1,7 +1,8 @@
-// The two requests with which hosts test a URL: one asks a witness to probe it, and the other is that probe.
+// The requests with which hosts test a URL: one asks a witness to probe it, and another is that probe. A third tells a
+// host that its node cannot be reached.
 //
 // A probe counts only if the asking process itself answers it, since a sidecar or a wrong process accepts connections
-// too. Both requests look like a `fetch` of a reserved name. So they need the receiver's key, never reach `nameOf` or
+// too. All three look like a `fetch` of a reserved name. So they need the receiver's key, never reach `nameOf` or
 // the application, and get the status 400 from an earlier release.
 
 import { ClientRequest } from 'node:http';
@@ -22,9 +23,11 @@ import { respond } from './refuse.js';
 export interface ProbesDeps {
   readonly node: Pick<Disgover, 'runtime' | 'dialGuard'>;
   readonly settings: Settings;
+  readonly reachability: { onUndialled(): void };
 }
 
 const PROBE = `${HOST_PREFIX}probe`;
+const UNDIALLED = `${HOST_PREFIX}undialled`;
 /** The asker's URL and key follow. */
 const DIAL = `${HOST_PREFIX}dial `;
 /** It only tells the reader of a proxy's log what the request is. */
@@ -39,7 +42,7 @@ const FAILURES: ReadonlySet<unknown> = new Set([
 ]);
 
 export function isAboutProbe(name: string): boolean {
-  return name === PROBE || name.startsWith(DIAL);
+  return name === PROBE || name === UNDIALLED || name.startsWith(DIAL);
 }
 
 export class Probes {
@@ -57,10 +60,17 @@ export class Probes {
     return this.#send(urlOf(witness), hostKeyOf(witness), question, 2 * probeMsOf(leaseMs));
   }
 
-  /** Responds to either request, whose key the caller has checked. */
+  tellUndialled(owner: Contact): void {
+    this.#send(urlOf(owner), hostKeyOf(owner), UNDIALLED, probeMsOf(this.#deps.settings.leaseMs)).catch(
+      () => {},
+    );
+  }
+
+  /** Responds to any of these requests, whose key the caller has checked. */
   async answer(name: string, incoming: Incoming): Promise<void> {
     const [, url, key] = name.split(' ');
-    const verdict = name === PROBE || (await this.#probe(url, key));
+    if (name === UNDIALLED) this.#deps.reachability.onUndialled();
+    const verdict = !name.startsWith(DIAL) || (await this.#probe(url, key));
     const headers = verdict === undefined ? {} : { [REACHED]: verdict ? 'yes' : 'no' };
     respond(incoming, { status: 204, message: '' }, { headers });
   }

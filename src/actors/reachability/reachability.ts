@@ -13,6 +13,7 @@ import type { Settings } from '../options.js';
 import { HOST_PREFIX, type OtherHosts } from '../other-hosts.js';
 import type { Reports } from '../reports.js';
 import { COMPLAINTS, type Complaint } from './complaints.js';
+import { FailedPings } from './failed-pings.js';
 import { type Reach, SelfCheck, type Verdict } from './self-check.js';
 
 export interface ReachabilityDeps {
@@ -28,6 +29,8 @@ export interface ReachabilityDeps {
 export interface Endpoint {
   /** Asks the host with this offer to probe our URL. */
   ask(witness: Contact): Promise<Verdict>;
+  /** Tells an owner, at its URL, that our PINGs do not reach its node. */
+  tellUndialled?(owner: Contact): void;
   /** When it was last so busy that the kernel may have dropped connections, as a firewall does. */
   overloadedAt(): number;
 }
@@ -37,6 +40,7 @@ const kindsAt = new WeakMap<Disgover, Set<Reachability>>();
 export class Reachability {
   /** Without one, every probe would fail, so nothing is checked. */
   readonly endpoints = new Set<Endpoint>();
+  readonly failedPings: FailedPings;
   readonly #deps: ReachabilityDeps;
   readonly #check: SelfCheck;
   /** The requests of other hosts that are running here. Bounded by the connections of the application's server. */
@@ -59,6 +63,11 @@ export class Reachability {
       askWitnesses: () => this.#askWitnesses(),
       vetoedAt: () => Math.max(...this.#kindsAtUrl().map((kind) => kind.#vetoedAt())),
       onChange: (reach) => this.#onChange(reach),
+    });
+    this.failedPings = new FailedPings({
+      runtime: node.runtime,
+      leaseMs: settings.leaseMs,
+      tell: (owner) => [...this.endpoints][0]?.tellUndialled?.(owner),
     });
     kindsAt.set(node, new Set([...Reachability.allAt(node), this]));
     for (const complaint of COMPLAINTS)
@@ -94,6 +103,12 @@ export class Reachability {
     this.#running.delete(request);
   }
 
+  /** Another host reaches our URL, but not our node. An overload would explain that. */
+  onUndialled(): void {
+    const { node, settings, reports } = this.#deps;
+    if (node.runtime.now() - this.#overloadedAt() > settings.leaseMs) reports.onUndialled();
+  }
+
   close(): void {
     const { node, view } = this.#deps;
     this.#isClosed = true;
@@ -124,7 +139,11 @@ export class Reachability {
   }
 
   #vetoedAt(): number {
-    return Math.max(this.#arrivedAt, ...[...this.endpoints].map((endpoint) => endpoint.overloadedAt()));
+    return Math.max(this.#arrivedAt, this.#overloadedAt());
+  }
+
+  #overloadedAt(): number {
+    return Math.max(...[...this.endpoints].map((endpoint) => endpoint.overloadedAt()));
   }
 
   #kindsAtUrl(): Reachability[] {

@@ -1,0 +1,51 @@
+// Notices an owner whose node takes no connections from us, although it keeps its actors.
+//
+// Such a node still dials its peers, so it keeps its lease and notices nothing. It is told at its `url`, and only warns:
+// its actors can still be reached, although finding them takes a claim each time.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { hostKeyOf } from '../host-key.js';
+
+export interface FailedPingsDeps {
+  readonly runtime: Pick<Runtime, 'now'>;
+  readonly leaseMs: number;
+  tell(owner: Contact): void;
+}
+
+const REMEMBERED_HOSTS = 64;
+const MIN_FAILURES = 3;
+/** By then, a host that has crashed or is paused has lost its actors. */
+const FAILING_LEASES = 3;
+
+export class FailedPings {
+  readonly #deps: FailedPingsDeps;
+  readonly #streaks = new LatestMap<unknown, { readonly since: number; count: number }>(REMEMBERED_HOSTS);
+
+  constructor(deps: FailedPingsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Resolves like the PING to this owner, but to `undefined` if that fails. */
+  async watch(owner: Contact, ping: Promise<Contact | undefined>): Promise<Contact | undefined> {
+    try {
+      const held = await ping;
+      this.#streaks.delete(hostKeyOf(owner));
+      return held;
+    } catch {
+      this.#onFailure(owner);
+      return undefined;
+    }
+  }
+
+  #onFailure(owner: Contact): void {
+    const { runtime, leaseMs, tell } = this.#deps;
+    const key = hostKeyOf(owner);
+    const streak = this.#streaks.get(key) ?? { since: runtime.now(), count: 0 };
+    this.#streaks.set(key, streak);
+    if (++streak.count < MIN_FAILURES || runtime.now() - streak.since < FAILING_LEASES * leaseMs) return;
+    this.#streaks.delete(key);
+    tell(owner);
+  }
+}
