@@ -39,6 +39,7 @@ export const flags = {
   drawn: integer(1, 100_000, 'close: names that are found afterwards, and others that are claimed', 2_000),
   takeovers: integer(1, 50_000, 'takeover: actors of the host that fails', 3_000),
   groups: integers(3, 20, 'spread: sizes of the group', [3, 5, 20]),
+  callers: integer(2, 20, 'spread: the most hosts that get a call for one actor', 5),
   nodes: integers(4, 1_000, 'idle: sizes of the group', [20, 200]),
   minutes: integer(1, 120, 'idle: how long the requests are counted', 20),
   seeds: integer(1, 1_000, 'spread, young, repair, upgrade: runs of each story', 5),

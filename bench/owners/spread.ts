@@ -31,7 +31,7 @@ interface Variant extends Pick<Setting, 'build' | 'isProved'> {
   readonly isRelease?: boolean;
 }
 
-export async function spread({ released, groups, seed, seeds }: Parameters): Promise<Figure[]> {
+export async function spread({ released, groups, callers, seed, seeds }: Parameters): Promise<Figure[]> {
   const variants = await variantsOf(released);
   const runSeeds = async <Result>(story: (seed: number) => Promise<Result>) => {
     const results: Result[] = [];
@@ -42,13 +42,15 @@ export async function spread({ released, groups, seed, seeds }: Parameters): Pro
   for (const hosts of groups)
     for (const event of ['crash', 'reconnect'] as const)
       for (const variant of variants) {
-        const results = await runSeeds((seed) => stories[event]({ ...variant, hosts, seed }, ACTORS));
+        const results = await runSeeds((seed) =>
+          stories[event]({ ...variant, hosts, callers, seed }, ACTORS),
+        );
         const name = `${event}, ${hosts} hosts${variant.label}`;
         const value = median(results.map(({ fullest }) => fullest));
         const gate = variant.isRelease ? {} : { most: hosts <= 5 ? 1.5 : 3 };
         figures.push(
           { name: `${name}: fullest host`, value, unit: '× even', ...gate },
-          { name: `${name}: slowest call`, value: median(results.map(({ ms }) => ms)), unit: 'ms' },
+          { name: `${name}: slowest call`, value: Math.max(...results.map(({ ms }) => ms)), unit: 'ms' },
         );
       }
   for (const { title, mostOverRelease, msOf } of waits) {

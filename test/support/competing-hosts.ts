@@ -12,6 +12,8 @@ export type ActorBuild = NonNullable<StartOptions['build']> & { readonly actors:
 export interface Setting {
   readonly seed: number;
   readonly hosts: number;
+  /** How many random hosts get a call for each actor. Default: all. */
+  readonly callers?: number;
   /** Whether the nodes have `maxLeaseMs`. They always have a quorum. */
   readonly isProved?: boolean;
   readonly build?: ActorBuild;
@@ -27,13 +29,15 @@ export interface Spread {
 type Host = Pick<ReturnType<typeof actors>, 'counters'> & { locate(name: string): Promise<unknown> };
 
 export const stories = {
-  /** A host with all actors crashes, and each survivor gets a call for each of them. */
+  /** A host with all actors crashes, and the survivors get calls for each of them. */
   crash: (setting: Setting, count: number): Promise<Spread> =>
-    withHosts(setting, async (group, hosts) => callAll(group, await crashOwner(group, hosts, count), count)),
+    withHosts(setting, async (group, hosts) =>
+      callAll(group, await crashOwner(group, hosts, count), count, setting.callers),
+    ),
 
-  /** No actor runs, and each host gets a call for each of them at the same moment. */
+  /** No actor runs, and the hosts get calls for each of them at the same moment. */
   reconnect: (setting: Setting, count: number): Promise<Spread> =>
-    withHosts(setting, (group, hosts) => callAll(group, hosts, count)),
+    withHosts(setting, (group, hosts) => callAll(group, hosts, count, setting.callers)),
 
   /** How long a single survivor takes to start all actors of a crashed host. */
   takeoverMs: (setting: Setting, count: number): Promise<number> =>
@@ -94,10 +98,18 @@ async function crashOwner(
 }
 
 /** @throws Error unless each actor then runs once. */
-async function callAll(group: SimulatedGroup, hosts: readonly Host[], count: number): Promise<Spread> {
-  const ms = await group.msOf(
-    Promise.all(hosts.flatMap((host) => namesOf(count).map((name) => host.locate(name)))),
-  );
+async function callAll(
+  group: SimulatedGroup,
+  hosts: readonly Host[],
+  count: number,
+  callers = hosts.length,
+): Promise<Spread> {
+  const calls = namesOf(count).flatMap((name) => {
+    const called = [...hosts];
+    while (called.length > callers) called.splice(group.runtime.integer(called.length), 1);
+    return called.map((host) => host.locate(name));
+  });
+  const ms = await group.msOf(Promise.all(calls));
   const counts = hosts.map(({ counters }) => counters.active);
   if (counts.reduce((sum, active) => sum + active) !== count)
     throw new Error(`the hosts run ${counts.join(' + ')} actors instead of ${count}`);

@@ -3,6 +3,7 @@ import { limits } from '../../../src/base/limits.js';
 import type { Pong, Vote } from '../../../src/base/wire/messages.js';
 import { Reservations } from '../../../src/dht/claim/reservations.js';
 import { TakeoverVotes } from '../../../src/dht/claim/takeover-votes.js';
+import { rankOf } from '../../../src/dht/claim/ties.js';
 import type { Copy } from '../../../src/dht/contacts/copy.js';
 import { times } from '../../../src/dht/times.js';
 import { AskedHosts, answerAbout, hostedAt } from '../../support/asked-hosts.js';
@@ -24,8 +25,8 @@ class Claimant {
   }
 }
 
-/** Three names in the order of their ids, which is their priority in a split vote. */
-const [FIRST, SECOND, THIRD] = ['a', 'b', 'c'].sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1)) as [
+/** Three names in the order of their priority in a split vote. */
+const [FIRST, SECOND, THIRD] = ['a', 'b', 'c'].sort((a, b) => rankOf(id, idOf(a)) - rankOf(id, idOf(b))) as [
   string,
   string,
   string,
@@ -73,8 +74,8 @@ describe('Reservations', () => {
       'abstains',
     ],
     ['the claimant already has the reservation', (voter) => voter.vote(voter.second), 'granted'],
-    ['a claimant with a smaller id has the reservation', (voter) => voter.vote(voter.first), 'yield'],
-    ['a claimant with a larger id has the reservation', (voter) => voter.vote(voter.third), 'retry'],
+    ['a claimant with a lower rank has the reservation', (voter) => voter.vote(voter.first), 'yield'],
+    ['a claimant with a higher rank has the reservation', (voter) => voter.vote(voter.third), 'retry'],
     [
       'another process with the same key has the reservation',
       (voter) => voter.vote(new Claimant('twin', SECOND)),
@@ -172,7 +173,7 @@ describe('Reservations', () => {
     expect(voter.takeovers).to.deep.equal([5]);
   });
 
-  it('passes a freed reservation to the waiting claimant with the smallest id', async () => {
+  it('passes a freed reservation to the waiting claimant with the lowest rank', async () => {
     const voter = new Voter();
     voter.third.pong = answerAbout();
     for (const claimant of [voter.third, voter.first, voter.second]) voter.vote(claimant);

@@ -1,0 +1,74 @@
+// Decides which of two competing claimants retries, and which one yields. This affects only who wins, and how soon.
+//
+// Claimants are ranked by a hash of the id and their node id, so that no node wins all ties. Releases up to 0.7.0 rank them by
+// node id alone. If voters disagree, both claimants may insist or both may yield, and then neither wins.
+//
+// Invariant: a voter that keeps refusing a claimant goes back to node ids, until the tie ends. So all voters come to agree.
+
+import { utf8 } from '../../base/id/bytes.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { keyOf } from '../../base/id/key.js';
+import { prefixOf } from '../../base/id/prefix.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { processOf } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { times } from '../times.js';
+
+/** How many refused ballots of one claimant are judged by hash. */
+const BALLOTS_BY_HASH = 16;
+/** A claimant that yields waits for the time of several ballots, so that vote counts as this many. */
+const BALLOTS_PER_YIELD = 4;
+/** A tie has ended if no claimant has asked for this long, which is more than the longest backoff. */
+const TIE_ENDS_MS = 2 * times.reservedMs;
+const MAX_TIES = 4_096;
+const MAX_CLAIMANTS = 128;
+
+interface Tie {
+  /** By node id. At most MAX_CLAIMANTS entries. */
+  readonly refusedBallots: Map<ContactId, number>;
+  askedAt: number;
+  isStuck: boolean;
+}
+
+export class Ties {
+  readonly #ties = new LatestMap<ContactId, Tie>(MAX_TIES);
+
+  /** The vote for a claimant whose rival has reserved the id. */
+  refuse(id: ContactId, claimant: EncodedContact, rival: EncodedContact, now: number): 'yield' | 'retry' {
+    const last = this.#ties.get(id);
+    const tie: Tie =
+      last && now - last.askedAt < TIE_ENDS_MS
+        ? last
+        : { refusedBallots: new Map(), askedAt: now, isStuck: false };
+    const ballots = tie.refusedBallots.get(claimant.id) ?? 0;
+    tie.askedAt = now;
+    tie.isStuck ||= ballots >= BALLOTS_BY_HASH || tie.refusedBallots.size >= MAX_CLAIMANTS;
+    this.#ties.set(id, tie);
+    const mustYield = this.precedes(id, rival, claimant);
+    if (!tie.isStuck) tie.refusedBallots.set(claimant.id, ballots + (mustYield ? BALLOTS_PER_YIELD : 1));
+    return mustYield ? 'yield' : 'retry';
+  }
+
+  /** Whether the claimant has priority over the other one. */
+  precedes(id: ContactId, claimant: EncodedContact, other: EncodedContact): boolean {
+    const lead = this.#ties.get(id)?.isStuck ? 0 : rankOf(id, other.id) - rankOf(id, claimant.id);
+    return lead === 0 ? processOf(claimant) < processOf(other) : lead > 0;
+  }
+
+  /** Called when a host has announced the id. */
+  end(id: ContactId): void {
+    this.#ties.delete(id);
+  }
+
+  dropExpired(now: number): void {
+    for (const [id, { askedAt }] of this.#ties) {
+      if (now - askedAt < TIE_ENDS_MS) return;
+      this.#ties.delete(id);
+    }
+  }
+}
+
+/** The claimant with the lower rank has priority. */
+export function rankOf(id: ContactId, claimant: ContactId): number {
+  return prefixOf(keyOf(utf8(`${id} ${claimant}`)));
+}
