@@ -49,6 +49,11 @@ export class Ties {
     return mustYield ? 'yield' : 'retry';
   }
 
+  /** Goes back to node ids at once, for a tie in which some voter is known to use them. */
+  ignoreRanks(id: ContactId, now: number): void {
+    this.#ties.set(id, { refusedBallots: new Map(), askedAt: now, isStuck: true });
+  }
+
   /** Whether the claimant has priority over the other one. */
   precedes(id: ContactId, claimant: EncodedContact, other: EncodedContact): boolean {
     const lead = this.#ties.get(id)?.isStuck ? 0 : rankOf(id, other.id) - rankOf(id, claimant.id);
