@@ -3,6 +3,7 @@
 import { type Choose, some } from '../../support/choose.js';
 import { slowRoundTripsMs } from '../faults.js';
 import type { Family } from '../runner.js';
+import { blockUrl } from './blocked-url.js';
 import { type Change, historyOf } from './history.js';
 import { ActorScene, type Host, JOB, LEASE_MS } from './scene.js';
 
@@ -118,6 +119,7 @@ const changes: Record<Change, (scene: ActorScene, choose: Choose) => Promise<unk
       await scene.runtime.sleep(1_700);
     }
   },
+  block: (scene, choose) => blockUrl(scene, choose, victimOf(scene, choose)),
   quiet: (scene) => scene.runtime.sleep(5_000),
 };
 

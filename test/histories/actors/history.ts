@@ -20,7 +20,10 @@ const CHANGES = [
   'quiet',
 ] as const;
 
-export type Change = (typeof CHANGES)[number];
+export type Change = (typeof CHANGES)[number] | 'block';
+
+/** In these histories, one of the steps blocks the url of a host. */
+const BLOCKED_ONE_IN = 4;
 
 export interface ActorHistory extends History<Change> {
   readonly nodes: number;
@@ -38,7 +41,9 @@ export function historyOf(seed: number): ActorHistory {
     conditions: conditionsOf(seed),
     steps: numbered(
       seed,
-      Array.from({ length: 3 }, () => ({ kind: choose(CHANGES) })),
+      Array.from({ length: 3 }, (_, i) => ({
+        kind: seed % BLOCKED_ONE_IN === 0 && i === seed % 3 ? 'block' : choose(CHANGES),
+      })),
     ),
   };
 }

@@ -3,9 +3,11 @@
 // Each actor is a counter that loads its value from a store, and saves it when it stops. The model is one activation
 // and one true count for each name. Only a host that is killed, cut off or paused for about a lease may lose counts.
 // A paused host learns late of a successor, but its activation gets no more calls, and its `stillOwns` is false.
+// A host whose url is blocked loses nothing, and gives its actors up only if no other host reaches it.
 
 import { type Actors, actors } from '../../../src/actors/index.js';
-import { type Disgover, idOf } from '../../../src/index.js';
+import { Reachability } from '../../../src/actors/reachability/reachability.js';
+import { type Contact, type Disgover, idOf } from '../../../src/index.js';
 import type { SimulatedProcess } from '../../../src/testing/index.js';
 import { type Choose, chooser } from '../../support/choose.js';
 import { type Print, Scene } from '../scene.js';
@@ -16,6 +18,7 @@ export interface Host {
   readonly process: SimulatedProcess;
   readonly node: Disgover;
   readonly counters: Actors<Activation, { address: string }>;
+  readonly reachability: Reachability;
   state: 'serves' | 'drains' | 'cut off' | 'paused' | 'closed' | 'killed';
 }
 
@@ -52,6 +55,10 @@ export class ActorScene extends Scene<ActorHistory, Host> {
   troubledUntil = 0;
   /** Set during a pause that may cost only the actors that call `stillOwns` too early. */
   keepsActors = false;
+  /** Whether a firewall keeps one host from the url of another. */
+  isBlocked = (_from: Host, _to: Host): boolean => false;
+  /** The hosts that nobody has reached for over a lease. Their stops may outlast the block. */
+  readonly everBlocked = new Set<Host>();
   readonly #choose: Choose;
   /** All activations of each name, in the order in which they began. */
   readonly #activations = new Map<string, Activation[]>();
@@ -82,12 +89,18 @@ export class ActorScene extends Scene<ActorHistory, Host> {
       data: { address },
       idleMs,
       activate: (name, context) => this.#activate(host, name, context),
-      deactivate: (actor, { name }) => this.#deactivate(name, actor),
+      deactivate: (actor, { name, reason }) => {
+        const mayDrain = host.state !== 'serves' || this.everBlocked.has(host);
+        this.check(reason !== 'drain' || mayDrain, 'a reachable host gives an actor up', address);
+        return this.#deactivate(name, actor);
+      },
     });
     counters.on('failed', ({ error }) =>
       this.check(error === FAILED_START, 'an unexpected failure', String(error)),
     );
-    const host: Host = { address, process, node, counters, state: 'serves' };
+    const [reachability] = Reachability.allAt(node) as [Reachability];
+    reachability.endpoints.add({ ask: (offer) => this.#probe(host, offer), overloadedAt: () => -Infinity });
+    const host: Host = { address, process, node, counters, reachability, state: 'serves' };
     this.hosts.push(host);
     this.#standBy(host).catch(({ code }) =>
       this.check(code === 'ERR_CLOSED', 'a waiting claim rejects', code),
@@ -120,7 +133,9 @@ export class ActorScene extends Scene<ActorHistory, Host> {
       try {
         const reached = await host.counters.call(name, (actor) => this.#increment(name, actor, friend));
         if (reached.isMine) return;
-        host = this.hosts.findLast(({ address }) => address === reached.contact.data.address) as Host;
+        const owner = this.#hostOf(reached.contact);
+        if (!this.send(host, owner, reached.contact)) return;
+        host = owner;
       } catch (error) {
         if (host.state !== 'closed' && host.state !== 'killed')
           return this.check(
@@ -133,6 +148,18 @@ export class ActorScene extends Scene<ActorHistory, Host> {
       await this.runtime.sleep(5);
     }
     this.check(mayFail(), 'a call does not arrive', name);
+  }
+
+  /** Whether a request gets through. If not, its sender complains. */
+  send(from: Host, to: Host, contact: Contact): boolean {
+    if (this.isBlocked(from, to)) {
+      from.reachability.complain(contact, 'unreached');
+      return false;
+    }
+    const request = { isAnswered: true };
+    to.reachability.onRequest(request);
+    to.reachability.onRequestEnded(request);
+    return true;
   }
 
   /** Asks every activation that has ever begun. No host may be paused. */
@@ -156,6 +183,17 @@ export class ActorScene extends Scene<ActorHistory, Host> {
 
   protected nameOf({ address }: Host): string {
     return address;
+  }
+
+  #hostOf({ data }: Contact): Host {
+    return this.hosts.findLast(({ address }) => address === (data as Pick<Host, 'address'>).address) as Host;
+  }
+
+  async #probe(asker: Host, offer: Contact): Promise<boolean | undefined> {
+    const witness = this.#hostOf(offer);
+    const verdict = this.isBlocked(asker, witness) ? undefined : !this.isBlocked(witness, asker);
+    await this.runtime.sleep(this.#choose([5, LEASE_MS / 4]));
+    return verdict;
   }
 
   /** Runs the job whenever this host gets it, until its node closes. */

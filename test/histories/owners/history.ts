@@ -29,7 +29,7 @@ const unevenFaults = { 'broken link': 3, sleep: 2, slow: 2, 'quick turns': 2 };
 
 export type Operation = keyof typeof operations | 'report nodes';
 export type Change = keyof typeof changes;
-export type UnevenFault = keyof typeof unevenFaults;
+export type UnevenFault = keyof typeof unevenFaults | 'blocked port';
 export type Kind = Operation | Change | UnevenFault;
 
 export interface OwnerHistory extends History<Kind> {
@@ -56,6 +56,7 @@ export const names = Array.from({ length: 48 }, (_, i) => `cart-${i}`);
 export const lateNames = Array.from({ length: 16 }, (_, i) => `order-${i}`);
 
 const CHANGES = 4;
+const BLOCKED_ONE_IN = 5;
 
 /** A change of the group, which may overlap the next one, and then some operations. */
 function roundOf(choose: Choose): PlannedStep<Kind>[] {
@@ -72,7 +73,8 @@ export function historyOf(seed: number): OwnerHistory {
   const hasDialOnly = choose([false, false, false, true]) && nodes > 5;
   const mayBeAlone = nodes <= 5;
   const rounds = Array.from({ length: CHANGES }, () => roundOf(choose)).flat();
-  const uneven = { kind: choose(weighted(unevenFaults)), waitMs: choose([20_000, 70_000]) };
+  let uneven: PlannedStep<Kind> = { kind: choose(weighted(unevenFaults)), waitMs: choose([20_000, 70_000]) };
+  if (seed % BLOCKED_ONE_IN === 0) uneven = { ...uneven, kind: 'blocked port' };
   return {
     seed,
     nodes,

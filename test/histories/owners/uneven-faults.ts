@@ -1,4 +1,5 @@
-// Faults in which the nodes see different things: broken links, a slow node, a machine that sleeps, and a late network.
+// Faults in which the nodes see different things: broken links, a blocked port, a slow node, a machine that sleeps, and
+// a late network.
 
 import { localViewOf } from '../../../src/base/local-view.js';
 import { type Choose, some } from '../../support/choose.js';
@@ -111,6 +112,23 @@ export const unevenFaults: Record<UnevenFault, Action> = {
       for (const one of minority) one.isLeaving = false;
       for (const end of [mend, ...endings, endOfLinks]) end();
     });
+  },
+
+  /** An owner accepts no connections, and may lose its open ones. It still dials, so it must keep its leased names. */
+  async 'blocked port'(scene, choose) {
+    const [owner] = absenteesOf(scene, choose, 1);
+    if (owner === undefined || owner.isClientOnly || !scene.model.isQuiet()) return;
+    const [forMs, losesLinks] = [choose([8_000, 25_000, BROKEN_MS]), choose([true, false])];
+    scene.note(owner, `accepts no connections for ${forMs} ms${losesLinks ? ', and loses its links' : ''}`);
+    const end = beginAbsence(scene, [owner], 'busy');
+    scene.backlogged.add(owner.address);
+    if (losesLinks) scene.group.breakLinks(owner.address);
+    takeOver(scene, choose, [owner]);
+    await scene.runtime.sleep(forMs / 2);
+    takeOver(scene, choose, [owner]);
+    await scene.runtime.sleep(forMs / 2);
+    scene.backlogged.delete(owner.address);
+    end();
   },
 
   /** The machine is suspended. Its program checks its claims when it wakes. */
