@@ -1,6 +1,16 @@
 // The flags of `rooms`.
 
-import { choice, choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
+import {
+  choice,
+  choices,
+  file,
+  flag,
+  type Given,
+  integer,
+  number,
+  seed,
+  text,
+} from '../../test/support/runs/flags.js';
 
 const PARTS = [
   'deploy',
@@ -24,6 +34,14 @@ export const flags = {
   rate: integer(1, 5_000, 'behind nginx, and in overload: POSTs a second', 200),
   kills: integer(0, 20, 'faults: hosts that are killed', 10),
   overloads: choices(['pause', 'kills'], 'overload: its causes', ['pause', 'kills']),
+  load: number(
+    0.05,
+    1,
+    'overload: the share of its quota that the traffic takes (default: 0.8 for a pause, 0.6 for kills)',
+  ),
+  proved: flag(
+    'overload: the hosts have quorum and maxLeaseMs. Those of an earlier release have only quorum',
+  ),
   baseline: choice(['redis', 'released', 'none'], 'overload: what else runs the same job', 'redis'),
   conversations: integer(1, 1_000_000, 'differential and tracing: conversations', 20_000),
   released: text(

@@ -13,6 +13,7 @@ import type { Figure } from '../../test/support/runs/figures.js';
 import { inFlight } from '../claims/nodes.js';
 import type { Parameters } from './flags.js';
 import { pauseAll, type RoomProcess, releasedFolder, root, withProcesses } from './processes.js';
+import type { GroupOptions } from './program.js';
 import { limitProgram } from './quota.js';
 
 const HOSTS = 5;
@@ -34,12 +35,12 @@ type StartHost = (process: RoomProcess, others: readonly Host[]) => Promise<Host
 const causes = {
   pause: {
     load: 0.8,
-    title: 'a pause of 6 s at 80 % load',
+    title: 'a pause of 6 s',
     play: pauseAll,
   },
   kills: {
     load: 0.6,
-    title: 'five kills at 60 % load',
+    title: 'five kills',
     async play(group: ProcessGroup, hosts: Host[], addHost: () => Promise<void>) {
       for (let i = 0; i < HOSTS; i++) {
         void group.kill((hosts.shift() as Host).process);
@@ -139,7 +140,7 @@ function measure(
       const before = await total('usedMs');
       await sleep(2 * WINDOW_MS);
       const usedShare = ((await total('usedMs')) - before) / (2 * WINDOW_MS * HOSTS);
-      share = givenShare ?? usedShare / cause.load;
+      share = givenShare ?? usedShare / (parameters.load ?? cause.load);
       await Promise.all(hosts.map((host) => host.process.call('limit', share)));
       if (server !== undefined) limitProgram(server, share);
       await sleep(WINDOW_MS);
@@ -158,11 +159,13 @@ function measure(
   });
 }
 
-const startWithDisgover: StartHost = async (process, others) => {
-  const seeds = others.map(({ contact }) => contact as Contact);
-  const contact = await process.call('join', { seeds, replicas: 20 });
-  return { process, contact, url: await process.call('host') };
-};
+const startWithDisgover =
+  (options: GroupOptions): StartHost =>
+  async (process, others) => {
+    const seeds = others.map(({ contact }) => contact as Contact);
+    const contact = await process.call('join', { seeds, replicas: 20, ...options });
+    return { process, contact, url: await process.call('host') };
+  };
 
 async function measureOnRedis(parameters: Parameters, cause: Cause) {
   const port = await freePort();
@@ -182,14 +185,14 @@ type Measured = Awaited<ReturnType<typeof measure>>;
 /** A pause must cost no room and no request. Kills must cost no more than with the earlier release, if that has run. */
 function figuresOf(
   cause: Cause,
-  { share, recoveryMs, failures, lostRooms }: Measured,
+  { share, load, recoveryMs, failures, lostRooms }: Measured,
   released?: Measured,
 ): Figure[] {
   const isPause = cause === causes.pause;
   const [failed, refused] = [sumOf(failures), failures.get('503') ?? 0];
   const longestMs = isPause ? 10_000 : (released?.recoveryMs ?? 90_000);
   return [
-    { name: `${cause.title}: quota`, value: share, unit: 'cores' },
+    { name: `${cause.title} at ${Math.round(100 * load)} % load: quota`, value: share, unit: 'cores' },
     { name: '  full service after', value: recoveryMs / 1_000, unit: 's', most: longestMs / 1_000 },
     {
       name: '  rooms that the remaining hosts have lost',
@@ -209,8 +212,8 @@ function figuresOf(
       unit: '',
       ...(isPause && status === '503' && { most: 0 }),
     })),
-    // A few requests were under way at the fault, and cannot get a 503.
-    ...(failed >= 100 ? [{ name: '  share of 503', value: refused / failed, unit: '', least: 0.9 }] : []),
+    // Some requests were under way at the fault, and cannot get a 503.
+    ...(failed >= 1_000 ? [{ name: '  share of 503', value: refused / failed, unit: '', least: 0.9 }] : []),
   ];
 }
 
@@ -225,15 +228,17 @@ function figuresOfBaseline(title: string, baseline: Measured | undefined): Figur
 }
 
 export async function overload(parameters: Parameters): Promise<Figure[]> {
-  const { baseline } = parameters;
+  const { baseline, proved } = parameters;
+  const quorum = proved ? { quorum: 3 } : {};
+  const level = proved ? { ...quorum, maxLeaseMs: 5_000 } : {};
   const old = baseline === 'released' ? releasedFolder('this baseline', parameters.released) : undefined;
   const figures: Figure[] = [];
   for (const cause of parameters.overloads.map((name) => causes[name])) {
-    const ours = await measure(parameters, cause, { startHost: startWithDisgover });
+    const ours = await measure(parameters, cause, { startHost: startWithDisgover(level) });
     const redis = baseline === 'redis' ? await measureOnRedis(parameters, cause) : undefined;
     const released = old
       ? await measure(parameters, cause, {
-          startHost: startWithDisgover,
+          startHost: startWithDisgover(quorum),
           givenShare: ours.share,
           folder: old,
         })

@@ -8,7 +8,7 @@ import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { WebSocketServer } from 'ws';
 import type { Actors } from '../../src/actors/index.js';
-import type { Contact, Disgover } from '../../src/index.js';
+import type { Contact, Disgover, DisgoverOptions } from '../../src/index.js';
 import { exportsOf } from '../../test/support/built/released.js';
 import { serveCalls } from '../../test/support/processes/child.js';
 import { machineTime } from '../lib/machine-time.js';
@@ -18,6 +18,8 @@ import { limitProcessor, usedMs } from './quota.js';
 type Package = typeof import('../../src/index.js') &
   typeof import('../../src/actors/index.js') &
   typeof import('../../transports/tcp/index.js');
+
+export type GroupOptions = Pick<DisgoverOptions, 'replicas' | 'quorum' | 'maxLeaseMs'>;
 
 interface Ports {
   readonly node: number;
@@ -46,12 +48,13 @@ const calls = {
     ports = given;
   },
 
-  async join({ seeds, replicas = 3 }: { seeds: readonly Contact[]; replicas?: number }) {
+  async join({ seeds, ...options }: { seeds: readonly Contact[] } & GroupOptions) {
     const { Disgover, tcp } = await loading;
     node = await Disgover.start({
       transport: tcp({ host, port: ports.node }),
-      replicas,
-      ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
+      replicas: 3,
+      ...options,
+      ...(seeds.length > 0 ? { seeds } : { expect: options.quorum ?? 1 }),
     });
     return node.contact;
   },
