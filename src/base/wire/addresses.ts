@@ -89,6 +89,7 @@ export function isSurelyAt({ bytes }: EncodedContact, node: EncodedContact): boo
 
 /** A map key for all addresses of a contact. Empty if it has none. */
 export function placeOf({ addresses }: EncodedContact): string {
+  if (addresses.length === 1) return addressKey(addresses[0] as TransportInfo);
   return addresses.map(addressKey).sort().join();
 }
 

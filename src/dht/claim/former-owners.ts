@@ -29,9 +29,11 @@ import type { HandoffReceiver } from '../holder/handoff-receiver.js';
 import { times } from '../times.js';
 
 export interface FormerOwnersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> {
-  readonly hostChecks: Pick<HostChecks, 'askWithin'>;
+  readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin' | 'hasFailedWithin' | 'isAsking'>;
   readonly notices: Pick<Notices, 'tell'>;
-  readonly handoff?: { readonly receiver: Pick<HandoffReceiver, 'unconfirmedCopiesOf' | 'drop'> } | undefined;
+  readonly handoff?:
+    | { readonly receiver: Pick<HandoffReceiver, 'unconfirmedCopiesOf' | 'drop' | 'exitedOwners'> }
+    | undefined;
 }
 
 /** The time that a former owner gets to act on a notice. */
@@ -51,6 +53,26 @@ export class FormerOwners {
     this.#deps = deps;
   }
 
+  /** Starts our own check of the owner at the vote, so that its result is there when the successor announces. */
+  onTakeOverVote([copy]: readonly Copy[]): void {
+    const { hostChecks } = this.#deps;
+    // The receiver of handoffs checks unconfirmed copies, under its limit on dials.
+    if (!copy?.leaseMs || !isHostCopy(copy) || copy.status === 'unconfirmed') return;
+    if (!hostChecks.hasFailedWithin(copy, times.silentHostMs / 2) && !hostChecks.isAsking(copy))
+      void hostChecks.ask(copy);
+  }
+
+  /**
+   * Drops the owner's copy before the successor's is stored, if our own check of that owner has just failed. There is
+   * then no conflict to settle, and the successor is not told of a rival that it would have to dial.
+   */
+  retireIfKnownSilent(id: ContactId, successor: EncodedContact, deadStamp: number): void {
+    const { contacts, hostChecks } = this.#deps;
+    const [copy, other] = contacts.held.copiesOf(id);
+    if (!copy?.leaseMs || other !== undefined || !isReplaced(copy, successor, deadStamp)) return;
+    if (hostChecks.hasFailedWithin(copy, times.silentHostMs)) this.retire(copy);
+  }
+
   /**
    * Called when `successor` has taken the id over. Pings the former owners, and drops the copies of those that do
    * not respond.
@@ -60,7 +82,7 @@ export class FormerOwners {
    */
   onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, heldCopies: readonly Copy[]): void {
     const { contacts, handoff } = this.#deps;
-    const isDead = (copy: Copy) => !copy.isMerge && copy.stamp <= deadStamp && !isHostedAt(copy, successor);
+    const isDead = (copy: Copy) => isReplaced(copy, successor, deadStamp);
     const copies = [...heldCopies, ...(handoff?.receiver.unconfirmedCopiesOf(id) ?? [])]
       .filter(isHostCopy)
       .filter(isDead);
@@ -85,6 +107,7 @@ export class FormerOwners {
 
   /** Forgets the registrations whose copies have expired everywhere. */
   dropExpired(): void {
+    this.#deps.handoff?.receiver.exitedOwners.dropExpired(this.#now);
     for (const [copy, since] of this.#untoldSince) {
       if (this.#now - since < limits.registrationMs) return;
       this.#untoldSince.delete(copy);
@@ -122,6 +145,10 @@ export class FormerOwners {
     if (answer.type === 'confirmed') contacts.replicas.storeFromHost(copyToStore(answer));
     else contacts.replicas.removeDenied(copy, this.#now);
   }
+}
+
+function isReplaced(copy: Copy, successor: EncodedContact, deadStamp: number): copy is HostCopy {
+  return isHostCopy(copy) && copy.stamp <= deadStamp && !isHostedAt(copy, successor);
 }
 
 /**

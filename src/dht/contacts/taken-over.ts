@@ -31,6 +31,11 @@ export class TakenOver {
     else this.#copies.delete(id);
   }
 
+  /** If false, `find` has no result for a copy of the announced contact. This needs no parsing. */
+  mayInclude({ id, stamp = NO_STAMP }: HostCopy['contact']): boolean {
+    return this.#copies.get(id)?.some((copy) => stamp <= copy.stamp) === true;
+  }
+
   /** The taken-over registration that the copy is a version of, if any. */
   find(copy: Copy): HostCopy | undefined {
     if (this.size === 0 || copy.isMerge) return undefined;

@@ -20,6 +20,7 @@ import {
   unconfirmedCopy,
 } from '../contacts/copy.js';
 import { times } from '../times.js';
+import { ExitedOwners } from './exited-owners.js';
 
 export interface HandoffReceiverDeps {
   readonly now: () => number;
@@ -85,6 +86,7 @@ const QUEUE_SKIP_BURST = 100;
 export class HandoffReceiver {
   /** The capacity for unconfirmed copies. It scales with the option `heldBytes`. */
   readonly maxBytes: number;
+  readonly exitedOwners = new ExitedOwners();
   readonly #deps: HandoffReceiverDeps;
   // The hosts that have copies to confirm. Those copies take at most `maxBytes` in all.
   readonly #hosts = new LazyMap<string, Host>();
@@ -160,6 +162,7 @@ export class HandoffReceiver {
 
   /** Forgets the id's unconfirmed copies for which `hasEnded` returns true. */
   drop(id: ContactId, hasEnded: (copy: HostCopy) => boolean): void {
+    this.exitedOwners.delete(id);
     for (const host of this.#hostsByContactId.get(id) ?? [])
       if (hasEnded(host.unconfirmedCopies.get(id) as HostCopy)) this.#forgetCopy(host, id);
   }
@@ -257,6 +260,7 @@ export class HandoffReceiver {
     // A host that is cut off keeps its claim for `leaseMs`, so wait for it at least that long.
     host.maxSilenceMs = Math.max(host.maxSilenceMs, copy.leaseMs ?? 0);
     this.#forgetCopy(host, contact.id);
+    this.exitedOwners.delete(contact.id);
     host.unconfirmedCopies.set(contact.id, copy);
     const otherHosts = this.#hostsByContactId.get(contact.id) ?? [];
     this.#hostsByContactId.set(contact.id, [...otherHosts, host]);
@@ -350,8 +354,10 @@ export class HandoffReceiver {
     host.silentSince = undefined;
     if (confirmation.type === 'confirmed' && !this.#isClosed) this.#deps.store(copyToStore(confirmation));
     if (host.unconfirmedCopies.get(id) !== copy) return true;
-    if (confirmation.type === 'silent' && !this.#isClosed) this.#deps.onHostExited?.(copy);
+    const hasExited = confirmation.type === 'silent' && !this.#isClosed;
+    if (hasExited) this.#deps.onHostExited?.(copy);
     this.#forgetCopy(host, id);
+    if (hasExited && !this.#hostsByContactId.has(id)) this.exitedOwners.add(copy);
     return true;
   }
 

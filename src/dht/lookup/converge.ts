@@ -25,6 +25,8 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | '
    * Default `timeoutMs`.
    */
   readonly approachMs?: number;
+  /** How many of the closest nodes that lookup asks. Default: the option `concurrency`. */
+  readonly askedCount?: number;
   /** The closest nodes, if the caller has just heard from them. No lookup is then needed to find them. */
   readonly start?: readonly EncodedContact[] | undefined;
 }
@@ -85,14 +87,20 @@ export async function findClosestNodes(
   lookupRunner: LookupRunner,
   target: Target,
   count: number,
-  { approachMs, onNodesListed = () => {}, signal, patienceMs = lookupRunner.patienceMs }: ConvergeOptions,
+  {
+    approachMs,
+    askedCount = lookupRunner.alpha,
+    onNodesListed = () => {},
+    signal,
+    patienceMs = lookupRunner.patienceMs,
+  }: ConvergeOptions,
 ): Promise<ClosestList<EncodedContact>> {
   const nearest = lookupRunner.nearest(keyOfTarget(target), count);
   onNodesListed(nearest.items);
   const timeoutMs = approachMs ?? limits.lookupMs;
   const options = {
     signal,
-    count: lookupRunner.alpha,
+    count: askedCount,
     timeoutMs,
     skipsLate: true,
     patienceMs,

@@ -184,6 +184,11 @@ export class LookupRunner {
     return knowsMostNodes && !routing.hasFullBucket;
   }
 
+  /** Whether the group is so small that every node holds every id, even if it has doubled unnoticed. */
+  get isEveryNodeHolder(): boolean {
+    return 2 * this.#deps.routing.size < this.replicas && this.knowsGroup;
+  }
+
   /** Creates a list for the start nodes of a lookup, and fills it from the routing table. */
   nearest(target: Key, count: number): ClosestList<EncodedContact> {
     // With several transports, the list needs extra room, or the nodes of one could crowd out the others.

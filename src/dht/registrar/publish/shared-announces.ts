@@ -2,7 +2,8 @@
 // lookup, and contacts that are announced together share one request to each holder.
 //
 // It handles only the usual case. If a holder refuses, is closing or knows of another holder, or if too few respond,
-// the contact takes the ordinary way of `announce.ts`, which also replaces holders.
+// the contact takes the ordinary way of `announce.ts`, which also replaces holders. But if every node holds every id, a
+// holder that has exited needs no replacement, and a new one gets the contacts in a second shared request.
 
 import { isContactRefused } from '../../../base/errors.js';
 import { provesExit } from '../../../base/evidence.js';
@@ -23,15 +24,17 @@ type SharedAnnouncesDeps = AnswersDeps & Pick<SweepDeps, 'findNode' | 'lookupRun
 interface Announce {
   readonly holders: readonly EncodedContact[];
   readonly signal: Abortable;
-  readonly resolve: (isDone: boolean) => void;
-  /** The holders that have not responded yet. */
-  pending: number;
-  acks: number;
-  isUnusual: boolean;
+  /** The holders that the request names as known. */
+  readonly known: readonly EncodedContact[];
+  readonly resolve: (outcomes: readonly Outcome[]) => void;
+  /** One for each holder that has responded or failed. */
+  readonly outcomes: Outcome[];
 }
 
 /** What a holder has made of a request. */
-type Outcome = 'acked' | 'missed' | 'unusual';
+type Outcome =
+  | { readonly type: 'acked'; readonly otherHolders: readonly EncodedContact[] }
+  | { readonly type: 'missed' | 'exited' | 'unusual' };
 
 export class SharedAnnounces {
   readonly #deps: SharedAnnouncesDeps;
@@ -43,18 +46,37 @@ export class SharedAnnounces {
   }
 
   /** Resolves to whether enough holders have the contact, and nothing calls for an ordinary announce. Never rejects. */
-  send(contact: EncodedContact, holders: readonly EncodedContact[], signal: Abortable): Promise<boolean> {
+  async send(
+    contact: EncodedContact,
+    holders: readonly EncodedContact[],
+    signal: Abortable,
+  ): Promise<boolean> {
+    const { lookupRunner } = this.#deps;
+    let outcomes = await this.#enqueue(contact, holders, holders, signal);
+    const countOf = (type: Outcome['type']) => outcomes.filter((outcome) => outcome.type === type).length;
+    const named = otherHoldersIn(outcomes, holders);
+    if (named.length + countOf('exited') > 0) {
+      const known = [...holders, ...named];
+      if (!lookupRunner.isEveryNodeHolder || known.length >= lookupRunner.replicas) return false;
+      const newHolders = named.filter((node) => lookupRunner.isEligible(node));
+      const more = newHolders.length > 0 ? await this.#enqueue(contact, newHolders, known, signal) : [];
+      if (otherHoldersIn(more, known).length > 0) return false;
+      outcomes = [...outcomes, ...more];
+    }
+    const acks = countOf('acked');
+    return acks > 0 && countOf('unusual') === 0 && ackLevelOf(acks, acks + countOf('missed')) === 'enough';
+  }
+
+  #enqueue(
+    contact: EncodedContact,
+    holders: readonly EncodedContact[],
+    known: readonly EncodedContact[],
+    signal: Abortable,
+  ): Promise<readonly Outcome[]> {
     return new Promise((resolve) => {
       if (this.#queued === undefined) microtask(() => this.#flush());
       this.#queued ??= new Map();
-      this.#queued.set(contact, {
-        holders,
-        signal,
-        resolve,
-        pending: holders.length,
-        acks: 0,
-        isUnusual: false,
-      });
+      this.#queued.set(contact, { holders, known, signal, resolve, outcomes: [] });
     });
   }
 
@@ -63,7 +85,7 @@ export class SharedAnnounces {
     const byHolder = new Map<ContactId, { holder: EncodedContact; contacts: EncodedContact[] }>();
     this.#queued = undefined;
     for (const [contact, { holders, signal, resolve }] of announces) {
-      if (signal.aborted) resolve(false);
+      if (signal.aborted) resolve([]);
       for (const holder of signal.aborted ? [] : holders) {
         const entry = byHolder.get(holder.id) ?? { holder, contacts: [] };
         byHolder.set(holder.id, entry);
@@ -73,11 +95,11 @@ export class SharedAnnounces {
     const answers = new Answers(this.#deps);
     for (const { holder, contacts } of byHolder.values())
       for (const frame of framesOf(contacts)) {
-        const { holders, signal } = announces.get(frame[0] as EncodedContact) as Announce;
+        const { known, signal } = announces.get(frame[0] as EncodedContact) as Announce;
         const sent = this.#sendFrame(
           holder,
           frame,
-          holders,
+          known,
           answers,
           frame.length > 1 ? new AbortScope() : signal,
         );
@@ -104,18 +126,25 @@ export class SharedAnnounces {
       const [{ key }, furthest] = [frame[0], holdersOfFirst.at(-1)] as [EncodedContact, EncodedContact];
       const hasRoom = holdersOfFirst.length < this.#deps.lookupRunner.replicas;
       const isHolder = (node: EncodedContact) => hasRoom || compareDistance(key, node.key, furthest.key) < 0;
-      const isUnusual = response.unsure === 'closing' || response.contacts.some(isHolder) || isFull(response);
-      return isUnusual ? 'unusual' : 'acked';
+      if (response.unsure === 'closing' || isFull(response)) return { type: 'unusual' };
+      return { type: 'acked', otherHolders: response.contacts.filter(isHolder) };
     } catch (error) {
-      return isContactRefused(error) || provesExit(error) ? 'unusual' : 'missed';
+      if (isContactRefused(error)) return { type: 'unusual' };
+      return { type: provesExit(error) ? 'exited' : 'missed' };
     }
   }
 
   #count({ id }: EncodedContact, announce: Announce, holder: EncodedContact, outcome: Outcome): void {
-    if (outcome === 'acked') announce.acks++;
-    else if (outcome === 'unusual') announce.isUnusual = true;
-    else if (!announce.signal.aborted) this.#deps.redelivery.toHolder(holder, id);
-    if (--announce.pending > 0) return;
-    announce.resolve(!announce.isUnusual && ackLevelOf(announce.acks, announce.holders.length) === 'enough');
+    const { outcomes, holders, signal } = announce;
+    if (outcome.type === 'missed' && !signal.aborted) this.#deps.redelivery.toHolder(holder, id);
+    if (outcomes.push(outcome) === holders.length) announce.resolve(outcomes);
   }
+}
+
+function otherHoldersIn(outcomes: readonly Outcome[], known: readonly EncodedContact[]): EncodedContact[] {
+  const nodes = outcomes.flatMap((outcome) => (outcome.type === 'acked' ? outcome.otherHolders : []));
+  if (nodes.length === 0) return nodes;
+  const nodesById = new Map(nodes.map((node) => [node.id, node]));
+  for (const { id } of known) nodesById.delete(id);
+  return [...nodesById.values()];
 }
