@@ -45,37 +45,53 @@ tests:
             exp_annotations:
               summary: host-1 cannot run actors or jobs (belowQuorum). Check the other hosts and the network.
 
+  - name: a host that others cannot reach alerts once for all its kinds of actor
+    interval: 1m
+    input_series:
+      - series: disgover_conditions{job="disgover", instance="host-1", condition="urlUnreachable", code="ERR_DIAL_FAILED"}
+        values: _ 2x9
+    alert_rule_test:
+      - { alertname: DisgoverHostUnreachable, eval_time: 1m, exp_alerts: [] }
+      - alertname: DisgoverHostUnreachable
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover, instance: host-1 }
+            exp_annotations:
+              summary: Other hosts cannot connect to the HTTP port of host-1. Check its firewall and its sidecar.
+
   - name: a job that runs nowhere alerts, and one that moves does not
     interval: 1m
     input_series:
-      - series: disgover_job_running{job="disgover", instance="host-1"}
+      - series: disgover_job_running{job="disgover", name="report", instance="host-1"}
         values: 1 0x9
-      - series: disgover_job_running{job="disgover", instance="host-2"}
+      - series: disgover_job_running{job="disgover", name="report", instance="host-2"}
         values: 0 0 1 0x7
+      - series: disgover_job_running{job="disgover", name="digest", instance="host-2"}
+        values: 1x9
     alert_rule_test:
       - { alertname: DisgoverJobNotRunning, eval_time: 1m, exp_alerts: [] }
       - alertname: DisgoverJobNotRunning
         eval_time: 5m
         exp_alerts:
-          - exp_labels: { severity: critical, job: disgover }
+          - exp_labels: { severity: critical, job: disgover, name: report }
             exp_annotations:
-              summary: No host runs the singleton job.
+              summary: No host runs the job report.
 
   - name: a job that runs twice alerts, and one that moves does not
     interval: 1m
     input_series:
-      - series: disgover_job_running{job="disgover", instance="host-1"}
+      - series: disgover_job_running{job="disgover", name="report", instance="host-1"}
         values: 1 1 0 1x7
-      - series: disgover_job_running{job="disgover", instance="host-2"}
+      - series: disgover_job_running{job="disgover", name="report", instance="host-2"}
         values: 0 1x9
     alert_rule_test:
       - { alertname: DisgoverJobRunsTwice, eval_time: 1m, exp_alerts: [] }
       - alertname: DisgoverJobRunsTwice
         eval_time: 4m
         exp_alerts:
-          - exp_labels: { severity: critical, job: disgover }
+          - exp_labels: { severity: critical, job: disgover, name: report }
             exp_annotations:
-              summary: Several hosts run the singleton job, so the group is split. Compare their settings.
+              summary: Several hosts run the job report, so the group is split. Compare their settings.
 
   - name: a single lost claim alerts for five minutes
     interval: 1m
@@ -124,16 +140,16 @@ tests:
   - name: steady failures alert, and a short burst does not
     interval: 1m
     input_series:
-      - series: disgover_events_total{job="disgover", instance="host-1", event="actorFailed", code="activate"}
+      - series: disgover_events_total{job="disgover", instance="host-1", event="actorFailed", prefix="room/", code="activate"}
         values: 0+60x9
-      - series: disgover_events_total{job="disgover", instance="host-1", event="actorFailed", code="route"}
+      - series: disgover_events_total{job="disgover", instance="host-1", event="actorFailed", prefix="room/", code="route"}
         values: 0 0 0 500x6
     alert_rule_test:
       - { alertname: DisgoverActorsFailing, eval_time: 3m, exp_alerts: [] }
       - alertname: DisgoverActorsFailing
         eval_time: 4m
         exp_alerts:
-          - exp_labels: { severity: critical, job: disgover, code: activate }
+          - exp_labels: { severity: critical, job: disgover, prefix: room/, code: activate }
             exp_annotations:
               summary: Actors keep failing during activate. Search the logs for actorFailing.
 

@@ -23,20 +23,27 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot run actors or jobs ({{ $labels.condition }}). Check the other hosts and the network.'
 
-      - alert: DisgoverJobNotRunning
-        expr: sum by (job) (disgover_job_running) == 0
-        for: 2m
-        labels: { severity: critical }
-        annotations:
-          summary: 'No host runs the singleton job.'
-
-      # Hosts are scraped at different times, so a job that moves can be counted twice for a moment.
-      - alert: DisgoverJobRunsTwice
-        expr: sum by (job) (disgover_job_running) > 1
+      - alert: DisgoverHostUnreachable
+        expr: sum by (job, instance) (disgover_conditions{condition="urlUnreachable"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Several hosts run the singleton job, so the group is split. Compare their settings.'
+          summary: 'Other hosts cannot connect to the HTTP port of {{ $labels.instance }}. Check its firewall and its sidecar.'
+
+      - alert: DisgoverJobNotRunning
+        expr: sum by (job, name) (disgover_job_running) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No host runs the job {{ $labels.name }}.'
+
+      # Hosts are scraped at different times, so a job that moves can be counted twice for a moment.
+      - alert: DisgoverJobRunsTwice
+        expr: sum by (job, name) (disgover_job_running) > 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Several hosts run the job {{ $labels.name }}, so the group is split. Compare their settings.'
 
       # This reads the gauge, because increase() misses a counter's first event.
       - alert: DisgoverFailover
@@ -61,7 +68,7 @@ groups:
 
       # Adjust the failures per second to your traffic.
       - alert: DisgoverActorsFailing
-        expr: sum by (job, code) (rate(disgover_events_total{event="actorFailed"}[2m])) > 0.1
+        expr: sum by (job, prefix, code) (rate(disgover_events_total{event="actorFailed"}[2m])) > 0.1
         for: 3m
         labels: { severity: critical }
         annotations:

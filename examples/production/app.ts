@@ -1,34 +1,36 @@
 // The application, which you replace: rooms that count their visits, and a job that runs every minute.
+// chat-app.ts is a larger one, with two kinds of actor, WebSockets, authentication and CORS.
 
-import type { ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Destination, RequestHead } from 'disgover/actors';
-import type { Logger } from 'pino';
+import type { Host } from './host.js';
+import { loadState } from './state.js';
 
-export interface Room {
-  readonly name: string;
-  visits: number;
-}
+/** Runs once, before the server listens. */
+export async function startApp({ server, store, logger, addActors, addJob }: Host): Promise<void> {
+  const rooms = addActors({
+    prefix: 'room/',
+    // Authenticate here, because a request starts its actor before any listener runs.
+    nameOf: ({ url = '' }) => /^\/rooms\/([\w-]+)(?:[/?]|$)/.exec(url)?.[1] ?? { status: 404 },
+    activate: (name, { stillOwns }) =>
+      loadState(store, `room/${name}`, { initial: { name, visits: 0 }, stillOwns }),
+    deactivate: (room) => room.settled(),
+  });
 
-/** Authenticate here, because a request starts its actor before any handler runs. */
-export function nameOf({ url = '' }: RequestHead): Destination {
-  return /^\/rooms\/([\w-]+)(?:[/?]|$)/.exec(url)?.[1] ?? { status: 404 };
-}
+  // This runs only at the room's host. It could also be a framework, such as an Express app.
+  server.on('request', async (request, response) => {
+    try {
+      const saved = await rooms.actorOf(request).change((room) => ({ ...room, visits: room.visits + 1 }));
+      response.setHeader('content-type', 'application/json').end(JSON.stringify(saved));
+    } catch (err) {
+      logger.error({ err }, 'request failed');
+      response.writeHead(500).end(); // not 503, which invites a retry, although the change may have been saved
+    }
+  });
 
-/** Load the room from your database here. This one forgets its visits when it stops. */
-export function activate(name: string): Room {
-  return { name, visits: 0 };
-}
-
-export function handle(room: Room, response: ServerResponse): void {
-  room.visits++;
-  response.setHeader('content-type', 'application/json').end(JSON.stringify(room));
-}
-
-/** Runs on one host at a time, and must return when `signal` aborts. If it throws, the process exits. */
-export async function runJob(signal: AbortSignal, stillOwns: () => boolean, logger: Logger): Promise<void> {
-  while (!signal.aborted && stillOwns()) {
-    logger.info('report written');
-    await sleep(60_000, undefined, { signal }).catch(() => {}); // rejects only when the signal aborts
-  }
+  addJob('report', async ({ signal, stillOwns }) => {
+    while (!signal.aborted && stillOwns()) {
+      logger.info('report written');
+      await sleep(60_000, undefined, { signal }).catch(() => {}); // rejects only when the signal aborts
+    }
+  });
 }

@@ -10,9 +10,11 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     if (!env[name]) throw new Error(`${name} must be set`);
     return env[name];
   }
-  function integer(name: string, fallback: number): number {
+  function integer(name: string, fallback: number, least = 0): number {
     if (!/^\d*$/.test(env[name] ?? '')) throw new Error(`${name} must be a whole number, got ${env[name]}`);
-    return Number(env[name] || fallback);
+    const value = Number(env[name] || fallback);
+    if (value < least) throw new Error(`${name} must be at least ${least}, got ${value}`);
+    return value;
   }
 
   const ip = required('HOST_IP');
@@ -36,6 +38,10 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     // With the quorum, this rules out two owners. 0 turns it off, so that a host for development need not wait.
     maxLeaseMs: integer('MAX_LEASE_MS', leaseMs),
     trustProxy: isInSubnets(env.TRUSTED_PROXIES?.match(/[^\s,]+/g) ?? []),
+    // If the host closed an idle connection before the load balancer does, a request could get 502.
+    keepAliveMs: integer('KEEP_ALIVE_MS', 620_000, 5_000),
+    databaseUrl: env.DATABASE_URL,
+    databaseTimeoutMs: integer('DATABASE_TIMEOUT_MS', 5_000, 1),
     shutdownDelayMs: integer('SHUTDOWN_DELAY_MS', 5_000),
     logLevel: env.LOG_LEVEL || 'info',
   };

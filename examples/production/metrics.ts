@@ -9,7 +9,7 @@ export function nodeMetrics(registry: Registry): Metrics {
   const events = new Counter({
     name: 'disgover_events_total',
     help: 'Events of the node and its actors.',
-    labelNames: ['event', 'code'],
+    labelNames: ['event', 'code', 'prefix'],
     registers: [registry],
   });
   const durations = new Histogram({
@@ -19,7 +19,7 @@ export function nodeMetrics(registry: Registry): Metrics {
     registers: [registry],
   });
   return {
-    increment: (event, labels) => events.inc({ event, ...labels }),
+    increment: (event, labels, scope) => events.inc({ event, ...labels, ...scope }),
     timing: (name, ms) => durations.observe({ name }, ms / 1000),
   };
 }
@@ -27,23 +27,32 @@ export function nodeMetrics(registry: Registry): Metrics {
 export function addGauges(
   registry: Registry,
   node: Disgover,
-  actors: Pick<Actors<unknown>, 'counters'>,
-  isJobRunning: () => boolean,
+  kinds: ReadonlyMap<string, Actors<unknown>>,
+  isJobRunning: ReadonlyMap<string, boolean>,
 ): void {
   const registers = [registry];
-  const gauge = (name: string, help: string, read: () => number | boolean) =>
+  const gauge = (name: string, help: string, labelNames: string[], fill: (gauge: Gauge) => void) =>
     new Gauge({
       name,
       help,
+      labelNames,
       registers,
       collect() {
-        this.set(Number(read()));
+        fill(this);
       },
     });
-  gauge('disgover_joined', '1 while the node has joined its group.', () => node.state === 'joined');
-  gauge('disgover_actors', 'Actors that run on this host.', () => actors.counters.active);
-  gauge('disgover_actor_calls_waiting', 'Calls that wait for their actors.', () => actors.counters.waiting);
-  gauge('disgover_job_running', '1 while this host runs the singleton job.', isJobRunning);
+  gauge('disgover_joined', '1 while the node has joined its group.', [], (joined) =>
+    joined.set(Number(node.state === 'joined')),
+  );
+  gauge('disgover_actors', 'Actors that run on this host.', ['prefix'], (active) => {
+    for (const [prefix, { counters }] of kinds) active.set({ prefix }, counters.active);
+  });
+  gauge('disgover_actor_calls_waiting', 'Calls that wait for their actors.', ['prefix'], (waiting) => {
+    for (const [prefix, { counters }] of kinds) waiting.set({ prefix }, counters.waiting);
+  });
+  gauge('disgover_job_running', '1 while this host runs the singleton job.', ['name'], (running) => {
+    for (const [name, isRunning] of isJobRunning) running.set({ name }, Number(isRunning));
+  });
 
   new Gauge({
     name: 'disgover_conditions',

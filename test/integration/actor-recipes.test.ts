@@ -1,23 +1,14 @@
 // @slow
 // The code blocks of docs/GUIDE-ACTORS.md. That of Socket.IO also runs in `actor-frameworks.test.ts`.
 
-import { spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HocuspocusProvider, HocuspocusProviderWebsocket } from '@hocuspocus/provider';
 import { expect } from 'chai';
 import { WebSocket } from 'ws';
 import { applyUpdate, Doc } from 'yjs';
-import type { Actors } from '../../src/actors/index.js';
-import { ActorHosts, firstSegmentOf, join as joinRoom, post } from '../support/actor-hosts.js';
 import { ActorSite, type SiteHost } from '../support/actor-site.js';
-import { freePort } from '../support/free-port.js';
-import { sample } from '../support/manual.js';
-import { needs } from '../support/needs.js';
 import { runRecipe } from '../support/recipes.js';
 import { until } from '../support/until.js';
 
@@ -73,13 +64,25 @@ describe('the recipes for actors', () => {
       expect(await textAt(`${url}/about`)).to.equal(`visit ${i + 1}`);
   });
 
-  it('make one change at a time, also after one that has failed', async () => {
-    const site = await start('actors-queue', 'accounts');
-    const accounts = site.serving[0]?.rooms as Actors<{ deposit(amount: unknown): Promise<number> }>;
-    const deposit = (amount: unknown) => accounts.call('ada', (account) => account.deposit(amount));
-    const results = await Promise.allSettled([1, 2, 3n, 4].map(deposit));
-    expect(results.map(({ status }) => status === 'fulfilled')).to.deep.equal([true, true, false, true]);
-    expect(stored.get('ada')).to.equal(7);
+  it('let a preflight through without an actor, and refuse so that a browser can read it', async () => {
+    const verifyToken = async (token?: string) => token === 'valid' && { room: 'lobby' };
+    site = new ActorSite((place) => {
+      place.server.on('request', (_request, response) => response.end());
+      return runRecipe('actors-auth', { ...place, verifyToken, activate: () => ({}) }, 'rooms');
+    });
+    const { url, rooms } = (await site.add(3)).serving[0] as SiteHost;
+    for (const [method, expected] of [
+      ['OPTIONS', 204],
+      ['POST', 401],
+    ] as const) {
+      const { status, headers } = await fetch(url, { method });
+      expect([status, headers.get('access-control-allow-origin')]).to.deep.equal([
+        expected,
+        'https://app.example',
+      ]);
+    }
+    expect(rooms.counters.activated).to.equal(0);
+    expect((await fetch(url, { headers: { authorization: 'valid' } })).status).to.equal(200);
   });
 
   it('keep many objects in few actors', async () => {
@@ -165,38 +168,5 @@ describe('the recipes for actors', () => {
       `${1 - first} starts`,
       `${1 - first} ends`,
     ]);
-  });
-
-  it('put nginx before the hosts, for requests and WebSockets over kept connections', async function () {
-    needs(this, 'nginx');
-    const hosts = new ActorHosts();
-    const folder = mkdtempSync(join(tmpdir(), 'disgover-nginx-'));
-    const [owner, front] = await hosts.ownerAndFront({ nameOf: firstSegmentOf }, { nameOf: firstSegmentOf });
-    const balancer = { url: `http://127.0.0.1:${await freePort()}` };
-    const block = sample('actors-nginx')
-      .replace('10.0.0.7:8080', new URL(owner.url).host)
-      .replace('10.0.0.8:8080', new URL(front.url).host)
-      .replace('listen 80', `listen ${new URL(balancer.url).host}`);
-    const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-      (kind) => `${kind}_temp_path ${kind};`,
-    );
-    const file = join(folder, 'nginx.conf');
-    writeFileSync(
-      file,
-      `daemon off; pid nginx.pid; events {} http { access_log off; ${paths.join(' ')} ${block} }`,
-    );
-    const nginx = spawn('nginx', ['-p', folder, '-e', 'error.log', '-c', file], { stdio: 'inherit' });
-    try {
-      await until(() => existsSync(join(folder, 'nginx.pid')));
-      hosts.handle = async ({ headers }, response) =>
-        response.end(`${headers['x-forwarded-proto']}, closes: ${headers.connection === 'close'}`);
-      for (let i = 0; i < 2; i++) expect((await post(balancer, '/a')).text).to.equal('http, closes: false');
-      for (let i = 0; i < 2; i++) expect((await joinRoom(balancer)).greeting).to.equal('hi at 0');
-      expect(front.rooms.counters.forwarded).to.equal(2);
-    } finally {
-      if (nginx.kill('SIGTERM')) await once(nginx, 'exit');
-      await hosts.close();
-      rmSync(folder, { recursive: true });
-    }
   });
 });

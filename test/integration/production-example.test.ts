@@ -73,6 +73,7 @@ describe('the processes of the production example', () => {
       ...host,
       HOST_IP: '127.0.0.1',
       GROUP: 'shop',
+      DATABASE_URL: '',
       SECRET_FILE: join(folder, 'secret'),
       SEEDS: hosts
         .slice(0, 3)
@@ -112,7 +113,8 @@ describe('the processes of the production example', () => {
         const texts = await Promise.all(
           hosts.map(async (host) => (await get(host.ADMIN_PORT, '/metrics')).text),
         );
-        if (texts.filter((text) => /^disgover_job_running 1$/m.test(text)).length !== 1) return false;
+        if (texts.filter((text) => /^disgover_job_running{name="report"} 1$/m.test(text)).length !== 1)
+          return false;
         scrapes.add(texts.map((text, i) => [`host-${i}`, text]));
         return true;
       });

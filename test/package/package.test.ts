@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -196,13 +196,18 @@ describe('the package', function () {
       await cp(join(consumer, 'node_modules/disgover/examples/production'), host, { recursive: true });
       const config = { extends: '../tsconfig.json', compilerOptions: { skipLibCheck: true }, include: ['.'] };
       await writeFile(join(host, 'tsconfig.json'), JSON.stringify(config));
+      // The drivers are needed for their types, but not to run without a database.
+      await mkdir(join(host, 'node_modules/@types'), { recursive: true });
+      for (const name of ['@types/pg', '@types/ws', 'ioredis'])
+        await symlink(inModules(name), join(host, 'node_modules', name));
       await runNode([inModules('typescript/bin/tsc'), '-p', '.'], host);
+      await rm(join(host, 'node_modules'), { recursive: true });
       await writeFile(join(host, 'secret'), randomBytes(32).toString('base64'), { mode: 0o600 });
       const ports = { PORT: `${await freePort()}`, NODE_PORT: `${await freePort()}`, ADMIN_PORT: '0' };
       const settings = { HOST_IP: '127.0.0.1', GROUP: 'shop', SECRET_FILE: 'secret', SHUTDOWN_DELAY_MS: '0' };
       const running = execute(process.execPath, ['main.js'], {
         cwd: host,
-        env: { ...env, ...ports, ...settings, SEEDS: `tcp://127.0.0.1:${ports.NODE_PORT}` },
+        env: { ...env, ...ports, ...settings, DATABASE_URL: '', SEEDS: `tcp://127.0.0.1:${ports.NODE_PORT}` },
       });
       running.child.stdout?.once('data', () => running.child.kill('SIGTERM'));
       expect((await running).stdout).to.include('host stopped');

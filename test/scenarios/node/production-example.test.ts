@@ -3,17 +3,19 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { BootstrapSource } from 'disgover';
+import type { Actors } from 'disgover/actors';
 import { memory } from 'disgover/transports/memory';
 import { pino } from 'pino';
+import { startApp } from '../../../examples/production/app.js';
 import { readConfig } from '../../../examples/production/config.js';
-import { startHost } from '../../../examples/production/host.js';
+import { type Host as BareHost, startHost } from '../../../examples/production/host.js';
 import { suiteNeeds } from '../../support/needs.js';
 import { readInRoot, root } from '../../support/programs.js';
 import { expectRuleTestsToPass, SCRAPE_MS, Scrapes } from '../../support/scrapes.js';
 import { seed } from '../../support/seed.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
-type Host = Awaited<ReturnType<typeof startHost>>;
+type Host = BareHost & { readonly rooms: Actors<unknown> };
 
 const MINUTE = 60_000;
 const seedOf = (ip: string) => `memory://${ip}:6742`;
@@ -73,14 +75,15 @@ class Deployment {
       runtime: this.nodes.processOf(ip),
       ...(this.#isOfPods && { seeds: [this.#podList()] }),
     });
-    this.hosts.set(ip, host);
-    for (let i = 0; i < 600 && !host.isReady(); i++) await runtime.sleep(100);
+    await startApp(host);
+    this.hosts.set(ip, { ...host, rooms: host.kinds.get('room/') as Actors<unknown> });
+    for (let i = 0; i < 600 && !host.readiness().isReady; i++) await runtime.sleep(100);
   }
 
   async stop(ip: string): Promise<void> {
-    const { node, drain, isReady } = this.hosts.get(ip) as Host;
+    const { node, drain, readiness } = this.hosts.get(ip) as Host;
     const drained = drain();
-    expect(isReady()).to.equal(false);
+    expect(readiness().isReady).to.equal(false);
     await Promise.all([drained, this.runtime.sleep(readConfig(this.#env).shutdownDelayMs)]);
     this.hosts.delete(ip);
     await node.close();
@@ -91,7 +94,7 @@ class Deployment {
   }
 
   get ready(): Host[] {
-    return [...this.hosts.values()].filter((host) => host.isReady());
+    return [...this.hosts.values()].filter((host) => host.readiness().isReady);
   }
 
   #podList(): BootstrapSource {
@@ -116,7 +119,7 @@ class Deployment {
   async #call(): Promise<void> {
     const { ready, runtime } = this;
     await ready[Math.floor(runtime.random() * ready.length)]?.rooms
-      .call(`room-${runtime.integer(20)}`, (room) => room.visits++)
+      .call(`room-${runtime.integer(20)}`, () => {})
       .catch((error) => this.problems.push(String(error)));
   }
 }
@@ -159,6 +162,7 @@ describe('the production example', () => {
       const { rooms } = group.hosts.get(ENV.HOST_IP) as Host;
       expect(await group.nodes.msOf(rooms.locate('lobby'))).to.be.below(1_000);
       await started;
+      expect(group.ready).to.have.length(1);
     });
   });
 
