@@ -3,28 +3,41 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Child, CROWDED } from '../../support/processes/child.js';
 import { loopbackHosts, ProcessGroup } from '../../support/processes/process-group.js';
+import { root } from '../../support/programs.js';
+import { machineNow } from './journal.js';
 import type { Calls } from './program.js';
 
 export const ADDRESSES = loopbackHosts(5);
 const PROGRAM = new URL('./program.ts', import.meta.url);
 const REQUEST_MS = 10_000;
+const WAIT_MS = 90_000;
+const POLL_MS = 200;
+
+export const count = (name: string, value: number) => ({ name, value, unit: '' });
 
 export class Hosts {
   readonly group = new ProcessGroup({ hosts: ADDRESSES, hasOwnSources: true });
   readonly #children = new Map<string, Child<Calls>>();
   readonly #folder: string;
   readonly #env: Readonly<Record<string, string>>;
+  readonly #example: string;
   starts = 0;
 
   /** `folder` gets the secret and the journals. */
-  constructor(folder: string, env: Readonly<Record<string, string>>) {
+  constructor(
+    folder: string,
+    env: Readonly<Record<string, string>>,
+    example = join(root, 'examples/production'),
+  ) {
     const SECRET_FILE = join(folder, 'secret');
     writeFileSync(SECRET_FILE, randomBytes(32).toString('base64'), { mode: 0o600 });
     const SEEDS = ADDRESSES.map((host) => `tcp://${host}:6742`).join();
     this.#folder = folder;
-    this.#env = { GROUP: 'shop', SECRET_FILE, SEEDS, ...env };
+    this.#example = example;
+    this.#env = { GROUP: 'shop', SECRET_FILE, SEEDS, DATABASE_URL: '', ...env };
   }
 
   /** @throws Error if the process has exited by itself. */
@@ -43,12 +56,13 @@ export class Hosts {
       host,
       child: this.group.start<Calls>(PROGRAM, { host, nodeFlags: CROWDED }),
     }));
-    await Promise.all(next.map(({ child }) => child.call('load')));
+    await Promise.all(next.map(({ child }) => child.call('load', this.#example)));
     const killed = hosts.map((host) => this.#children.has(host) && this.group.kill(this.at(host)));
     await Promise.all([...killed, afterKill()]);
     for (const { host, child } of next) {
       this.#children.set(host, child);
       await child.call('start', {
+        example: this.#example,
         journal: join(this.#folder, `${host}-${child.pid}.journal`),
         env: { ...this.#env, HOST_IP: host },
         waitsAfterPause: ++this.starts % 2 === 0,
@@ -56,21 +70,50 @@ export class Hosts {
     }
   }
 
-  isReady(host: string): Promise<boolean> {
-    return succeeds(`http://${host}:9464/ready`);
+  async stop(host: string, how: 'kill' | 'shutDown'): Promise<void> {
+    const child = this.at(host);
+    this.#children.delete(host);
+    await this.group[how](child);
+    if (how === 'shutDown' && child.process.exitCode !== 0) throw new Error(`${host} has ${child.ending}`);
   }
 
-  visit(host: string, room: string): Promise<boolean> {
-    return succeeds(`http://${host}:8080/rooms/${room}`);
+  admin(host: string, path: string) {
+    return request(`http://${host}:9464${path}`, 'GET');
+  }
+
+  async isReady(host: string): Promise<boolean> {
+    return (await this.admin(host, '/ready'))?.ok === true;
+  }
+
+  async untilReady(): Promise<void> {
+    for (const host of ADDRESSES)
+      await eventually(`${host} to be ready`, () => this.at(host) && this.isReady(host));
+  }
+
+  /** Resolves to nothing if the request fails. */
+  async visit<Reply>(host: string, room: string, method = 'GET'): Promise<Reply | undefined> {
+    const response = await request(`http://${host}:8080/rooms/${room}`, method);
+    return response?.ok ? JSON.parse(response.text) : undefined;
   }
 }
 
-async function succeeds(url: string): Promise<boolean> {
+/** Retries until the attempt has a result. */
+export async function eventually<Result>(
+  what: string,
+  attempt: () => Promise<Result | false | undefined>,
+): Promise<Result> {
+  for (const endAt = machineNow() + WAIT_MS; machineNow() < endAt; await sleep(POLL_MS)) {
+    const result = await attempt();
+    if (result) return result;
+  }
+  throw new Error(`waited ${WAIT_MS / 1_000} s for ${what}`);
+}
+
+async function request(url: string, method: string): Promise<{ ok: boolean; text: string } | undefined> {
   try {
-    const response = await fetch(url, { signal: AbortSignal.timeout(REQUEST_MS) });
-    await response.arrayBuffer();
-    return response.ok;
+    const response = await fetch(url, { method, signal: AbortSignal.timeout(REQUEST_MS) });
+    return { ok: response.ok, text: await response.text() };
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -1,124 +1,31 @@
-// Five real hosts of the production example are cut off, killed and paused. By their own journals, `stillOwns()` must never be
-// true for one name in two of them.
+// Five real hosts of the production example under faults. Each part has its own hosts.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { chooser } from '../../support/choose.js';
 import { enterNamespace } from '../../support/processes/namespace.js';
 import { gate } from '../../support/runs/figures.js';
-import { file, flag, type Given, integer, seed } from '../../support/runs/flags.js';
 import { record } from '../../support/runs/results.js';
-import { faults } from './faults.js';
-import { ADDRESSES, Hosts } from './hosts.js';
-import { machineNow, overlapsOf, readJournals, type Tenure, tenuresOf } from './journal.js';
+import { blocked } from './blocked.js';
+import type { Parameters } from './flags.js';
+import { owners } from './owners.js';
+import { writes } from './writes.js';
 
-export const flags = {
-  seconds: integer(10, 3_600, 'how long the faults go on', 600),
-  quorum: integer(1, 5, 'of the five hosts; 3 is the least that is safe', 3),
-  unproved: flag('runs without maxLeaseMs, to show that the faults can cause two owners'),
-  seed: seed(1),
-  json: file('where the figures, faults and tenures are written'),
-};
+export { flags } from './flags.js';
 
-const LEASE_MS = 10_000;
-const DURATIONS_MS = [0.6, 1, 1.3, 2].map((leases) => leases * LEASE_MS);
-const ROOMS = Array.from({ length: 8 }, (_, i) => `room-${i}`);
-/** The rooms and the job. */
-const NAMES = ROOMS.length + 1;
-const VISIT_MS = 200;
-const RECOVERY_MS = 90_000;
-const POLL_MS = 1_000;
+const parts = { owners, postgres: writes.bind(null, 'pg'), redis: writes.bind(null, 'ioredis'), blocked };
 
-interface Step {
-  readonly at: number;
-  readonly kind: string;
-  readonly owner: string;
-  readonly ms: number;
-  /** From the repair until all hosts are ready, and each name has an owner. */
-  readonly recoveryMs: number;
-}
-
-export async function run(given: Given<typeof flags>): Promise<void> {
+export async function run(given: Parameters): Promise<void> {
   if (!enterNamespace()) return;
-  const folder = mkdtempSync(join(tmpdir(), 'disgover-owners-'));
-  console.log(`if the run fails, its journals stay in ${folder}`);
-  const env = {
-    QUORUM: `${given.quorum}`,
-    LEASE_MS: `${LEASE_MS}`,
-    MAX_LEASE_MS: `${given.unproved ? 0 : LEASE_MS}`,
-  };
-  const hosts = new Hosts(folder, env);
-  const visits = { served: 0, failed: 0 };
-  const choose = chooser(given.seed + 1);
-  const clients = setInterval(async () => {
-    visits[(await hosts.visit(choose(ADDRESSES), choose(ROOMS))) ? 'served' : 'failed']++;
-  }, VISIT_MS);
-  const steps = await hosts.group.run(() => play(given, hosts)).finally(() => clearInterval(clients));
-
-  const checks = readJournals(folder);
-  const tenures = tenuresOf(checks);
-  const overlaps = overlapsOf(tenures);
-  for (const pair of overlaps.slice(0, 10)) console.log(textOf(pair, steps));
-  const count = (name: string, value: number) => ({ name, value, unit: '' });
-  const results = gate(`production / ${given.seconds} s, quorum ${given.quorum}, seed ${given.seed}`, [
-    ...Object.keys(faults).map((name) => count(name, steps.filter(({ kind }) => kind === name).length)),
-    count('killed processes', hosts.starts - ADDRESSES.length),
-    { ...count('packets that partitions dropped', hosts.group.dropped), least: 1 },
-    count('served requests', visits.served),
-    count('failed ones', visits.failed),
-    count('lines in the journals', checks.length),
-    count('changes of owner', tenures.length - NAMES),
-    {
-      name: 'the longest recovery',
-      value: Math.max(...steps.map(({ recoveryMs }) => recoveryMs)) / 1_000,
-      unit: 's',
-    },
-    { ...count('overlaps of stillOwns()', overlaps.length), most: 0 },
-  ]);
-  record(given.json, { bench: 'production', parameters: given, results, steps, tenures });
-  if (!process.exitCode) rmSync(folder, { recursive: true });
-}
-
-async function play(given: Given<typeof flags>, hosts: Hosts): Promise<Step[]> {
-  const choose = chooser(given.seed);
-  const steps: Step[] = [];
-  await hosts.replace(ADDRESSES);
-  let owners = await ownersOnceRecovered(hosts, 'the start');
-  const endAt = machineNow() + 1_000 * given.seconds;
-  for (;;)
-    for (const [kind, fault] of Object.entries(faults)) {
-      const at = machineNow();
-      if (at >= endAt) return steps;
-      const owner = choose(owners);
-      const ms = choose(DURATIONS_MS);
-      const others: string[] = [];
-      while (others.length < ADDRESSES.length - 1)
-        others.push(choose(ADDRESSES.filter((host) => host !== owner && !others.includes(host))));
-      await fault({ hosts, owner, others, ms, choose });
-      const repairedAt = machineNow();
-      owners = await ownersOnceRecovered(hosts, kind);
-      steps.push({ at, kind, owner, ms, recoveryMs: machineNow() - repairedAt });
-    }
-}
-
-/** Waits until all hosts are ready and all names are owned. Resolves to the host of each name. */
-async function ownersOnceRecovered(hosts: Hosts, cause: string): Promise<string[]> {
-  for (const endAt = machineNow() + RECOVERY_MS; machineNow() < endAt; ) {
-    await sleep(POLL_MS);
-    const owners = new Map<string, string>();
-    for (const host of ADDRESSES)
-      for (const name of await hosts.at(host).call('names')) owners.set(name, host);
-    const ready = await Promise.all(ADDRESSES.map((host) => hosts.isReady(host)));
-    if (owners.size === NAMES && ready.every(Boolean)) return [...owners.values()];
+  const results = [];
+  const details = {};
+  for (const part of given.parts) {
+    const folder = mkdtempSync(join(tmpdir(), `disgover-${part}-`));
+    console.log(`if the run fails, its journals stay in ${folder}`);
+    const { figures, ...more } = await parts[part](given, folder);
+    results.push(...gate(`production / ${part}, quorum ${given.quorum}, seed ${given.seed}`, figures));
+    Object.assign(details, more);
+    if (!process.exitCode) rmSync(folder, { recursive: true });
   }
-  throw new Error(`the hosts have not recovered from ${cause} in ${RECOVERY_MS / 1_000} s`);
-}
-
-function textOf([a, b]: readonly [Tenure, Tenure], steps: readonly Step[]): string {
-  const from = Math.max(a.from, b.from);
-  const ms = Math.round(Math.min(a.to, b.to) - from);
-  const cause = steps.filter(({ at }) => at <= from).at(-1)?.kind ?? 'the start';
-  return `${a.name}: claims ${a.claim} and ${b.claim} overlap for ${ms} ms, in ${cause}`;
+  record(given.json, { bench: 'production', parameters: given, results, ...details });
 }

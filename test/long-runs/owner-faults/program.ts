@@ -1,4 +1,4 @@
-// Runs the production example unchanged, and keeps a journal of `stillOwns()` for each claim of its job and its actors.
+// Runs the production example, or a copy of it, and keeps a journal of `stillOwns()` for each claim of its job and its actors.
 
 import { appendFileSync } from 'node:fs';
 import { type ClaimResult, Disgover } from 'disgover';
@@ -10,6 +10,8 @@ const CHECK_MS = 50;
 const PAUSE_MS = 1_000;
 
 interface Setup {
+  /** The folder of the example. */
+  readonly example: string;
   readonly journal: string;
   readonly env: Readonly<Record<string, string>>;
   /** A check just after a pause ends a suspended lease. Without it, actors may resume, which must be safe too. */
@@ -30,7 +32,7 @@ function check(journal: string): void {
   if (claims.size > 0) appendFileSync(journal, `${JSON.stringify(line)}\n`);
 }
 
-function start({ journal, env, waitsAfterPause }: Setup): void {
+function start({ example, journal, env, waitsAfterPause }: Setup): void {
   const { claim } = Disgover.prototype;
   Disgover.prototype.claim = async function (this: Disgover, ...args: Parameters<typeof claim>) {
     const result = await claim.apply(this, args);
@@ -54,12 +56,13 @@ function start({ journal, env, waitsAfterPause }: Setup): void {
 
   Object.assign(process.env, env);
   // It resolves only when the host has stopped. A rejection ends this process, which fails the run.
-  void import('../../../examples/production/main.js');
+  void import(`${example}/main.js`).then(() => process.exit());
 }
 
-async function load(): Promise<void> {
+async function load(example: string): Promise<void> {
   await Promise.all([
-    import('../../../examples/production/host.js'),
+    import(`${example}/host.js`),
+    import(`${example}/app.js`),
     import('disgover/transports/tcp'),
     import('pino'),
   ]);

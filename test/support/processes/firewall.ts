@@ -10,6 +10,8 @@ export interface Cut {
   readonly from: readonly string[];
   readonly to: readonly string[];
   readonly how: 'drop' | 'reject';
+  /** Only the connections to this port. */
+  readonly port?: number | undefined;
 }
 
 const nft = (rules: string) => execFileSync('nft', [rules], { encoding: 'utf8' });
@@ -55,8 +57,9 @@ export class Firewall {
     nft(['flush chain ip faults cuts', ...cuts.map((cut) => this.#ruleOf(cut))].join('\n'));
   }
 
-  #ruleOf({ from, to, how }: Cut): string {
-    const match = `ct mark { ${from.map((host) => this.gidOf(host))} } ct original ip daddr { ${to} }`;
+  #ruleOf({ from, to, how, port }: Cut): string {
+    const toPort = port === undefined ? '' : `meta l4proto tcp ct original proto-dst ${port}`;
+    const match = `ct mark { ${from.map((host) => this.gidOf(host))} } ct original ip daddr { ${to} } ${toPort}`;
     // The resets themselves belong to the connection, and must pass.
     const verdict = how === 'drop' ? 'drop' : 'tcp flags & rst == 0 reject with tcp reset';
     return `add rule ip faults cuts ${match} counter name dropped ${verdict}`;

@@ -35,6 +35,7 @@ export interface CutOptions {
   /** Cuts only the connections that the hosts dial. The other side can still dial them. */
   readonly onlyDials?: boolean;
   readonly how?: Cut['how'];
+  readonly port?: Cut['port'];
 }
 
 export class ProcessGroup {
@@ -121,13 +122,13 @@ export class ProcessGroup {
   /** Drops the packets of open and new connections, while the processes keep running. */
   cutOff(
     hosts: string | readonly string[],
-    { from = this.#hosts, onlyDials = false, how = 'drop' }: CutOptions = {},
+    { from = this.#hosts, onlyDials = false, how = 'drop', port }: CutOptions = {},
   ): Repair {
     if (this.#firewall === undefined) throw new Error('a cut needs a group with `hosts`');
     const inside = [hosts].flat();
     const outside = from.filter((host) => !inside.includes(host));
-    const cuts = [{ from: inside, to: outside, how }];
-    if (!onlyDials) cuts.push({ from: outside, to: inside, how });
+    const cuts = [{ from: inside, to: outside, how, port }];
+    if (!onlyDials) cuts.push({ from: outside, to: inside, how, port });
     this.#cuts.add(cuts);
     this.#applyCuts();
     return () => {
