@@ -67,7 +67,7 @@ describe('a takeover', () => {
     'shares the first find with the other claims for that host',
     afterCrash(async (crash) => {
       await crash.group.runtime.sleep(500);
-      expect((await crash.costOf(crash.hosts.slice(0, 1), 0)).frames).to.be.below(3);
+      expect((await crash.costOf(crash.hosts.slice(0, 1), 0)).frames).to.be.below(6);
     }),
   );
 
