@@ -41,7 +41,7 @@ export interface DispatcherDeps {
   readonly handoff: Handoff | undefined;
   readonly registrar: Registrar;
   readonly interner: { dropUnused(now: number): void };
-  readonly reservations: { dropExpired(): void };
+  readonly reservations: { dropExpired(): void } | undefined;
   readonly formerOwners: { dropExpired(): void };
   readonly groupTerms: { onNodeAdded(node: EncodedContact): void } | undefined;
   readonly books: { dropEmpty(): void } | undefined;
@@ -90,7 +90,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     contacts.dropExpired();
     this.#deps.interner.dropUnused(this.#deps.options.runtime.now());
     this.#deps.liveness.dropExpired();
-    reservations.dropExpired();
+    reservations?.dropExpired();
     formerOwners.dropExpired();
     claims.ownerships.leases.renewOrExpire();
     if (claims.size === 0) this.#deps.books?.dropEmpty();

@@ -19,10 +19,9 @@ import type { Nodes } from '../base/wire/messages.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import { Peers } from '../dht/bootstrap/peers.js';
 import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
+import { BlockingCopies } from '../dht/claim/blocking-copies.js';
 import { Claims } from '../dht/claim/claims.js';
 import { FormerOwners } from '../dht/claim/former-owners.js';
-import { Reservations } from '../dht/claim/reservations.js';
-import { TakeoverVotes } from '../dht/claim/takeover-votes.js';
 import { Confirmer } from '../dht/confirm/confirmer.js';
 import { HostChecks } from '../dht/confirm/host-checks.js';
 import { Notices } from '../dht/confirm/notices.js';
@@ -156,14 +155,15 @@ export class Engine extends WithOptions {
   readonly elapsed = new ElapsedClock(this.options.runtime);
   groupTerms: ProvingParts['groupTerms'];
   books: ProvingParts['books'];
-  readonly takeoverVotes: TakeoverVotes = new TakeoverVotes(this);
-  readonly reservations: Reservations = new Reservations(this);
+  readonly blockingCopies: BlockingCopies = new BlockingCopies(this);
   readonly formerOwners: FormerOwners = new FormerOwners(this);
   readonly claims: Claims = new Claims(this);
   readonly watches: Watches = new Watches(this);
 
   // `listen` adds these if the node has an address.
   handoff: ServingParts['handoff'] | undefined;
+  takeoverVotes: ServingParts['takeoverVotes'] | undefined;
+  reservations: ServingParts['reservations'] | undefined;
   relayService: ServingParts['relayService'] | undefined;
   watchers: ServingParts['watchers'] | undefined;
   ledger: ServingParts['ledger'];

@@ -1,8 +1,10 @@
-// The parts that only a listening node has: it holds replicas, serves watchers and relays for others. A web page seldom
-// listens, so it loads this file only if it does (`serving.browser.ts`).
+// The parts that only a listening node has: it holds replicas, votes, serves watchers and relays for others. A web
+// page seldom listens, so it loads this file only if it does (`serving.browser.ts`).
 
 import { Ledger, type LedgerDeps } from '../dht/claim/pledges/ledger.js';
 import type { GroupTerms } from '../dht/claim/pledges/terms.js';
+import { Reservations, type ReservationsDeps } from '../dht/claim/reservations.js';
+import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/claim/takeover-votes.js';
 import { Handoff, type HandoffDeps } from '../dht/holder/handoff.js';
 import { Holder, type HolderDeps } from '../dht/holder/holder.js';
 import { RelayService, type RelayServiceDeps } from '../dht/relay-service/relay-service.js';
@@ -11,6 +13,8 @@ import { answerFindNode, type FindNodeDeps } from '../net/rpc/handlers/find-node
 import type { ReceiveDeps } from '../net/rpc/receive.js';
 
 export interface ServingParts {
+  takeoverVotes: TakeoverVotes;
+  reservations: Reservations;
   holder: Holder;
   handoff: Handoff;
   relayService: RelayService;
@@ -21,6 +25,8 @@ export interface ServingParts {
 }
 
 type AllDeps = HolderDeps &
+  TakeoverVotesDeps &
+  ReservationsDeps &
   HandoffDeps &
   RelayServiceDeps &
   WatchersDeps &
@@ -30,6 +36,8 @@ type AllDeps = HolderDeps &
 /** Adds the parts to the engine. They read each other from it, so a constructor may use only earlier ones. */
 export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
   const engine = client as typeof client & ServingParts;
+  engine.takeoverVotes = new TakeoverVotes(engine);
+  engine.reservations = new Reservations(engine);
   engine.holder = new Holder(engine);
   engine.handoff = new Handoff(engine);
   engine.relayService = new RelayService(engine);

@@ -80,7 +80,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'registrations', size: contacts.registrations.size },
       { name: 'ended', size: contacts.registrations.endedCount, cap: limits.endedRemembered },
       { name: 'claims', size: engine.claims.size, cap: limits.claimCalls + limits.claimCallsQueued },
-      { name: 'reservations', size: engine.reservations.size, cap: limits.reservations },
+      { name: 'reservations', size: engine.reservations?.size ?? 0, cap: limits.reservations },
       { name: 'takenOver', size: contacts.takenOver.size, cap: limits.takenOver },
       { name: 'probedHosts', size: engine.claims.silentHosts.size, cap: limits.silentHosts },
       { name: 'watches', size: engine.watches.size, cap: limits.watches },

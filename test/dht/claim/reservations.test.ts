@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import type { Pong, Vote } from '../../../src/base/wire/messages.js';
+import { BlockingCopies } from '../../../src/dht/claim/blocking-copies.js';
 import { Reservations } from '../../../src/dht/claim/reservations.js';
 import { TakeoverVotes } from '../../../src/dht/claim/takeover-votes.js';
 import { rankOf } from '../../../src/dht/claim/ties.js';
@@ -41,7 +42,7 @@ class Voter extends AskedHosts {
   /** The `deadStamp` of each reported takeover. */
   readonly takeovers: number[] = [];
   isClaiming = false;
-  readonly reservations: Reservations = new Reservations({
+  readonly #deps = {
     options: { runtime: this.runtime },
     alarms: this.alarms,
     self: { contact: this.own },
@@ -54,7 +55,14 @@ class Voter extends AskedHosts {
     claims: { isClaiming: () => this.isClaiming },
     extensions: { reservedForAbsentHost() {} },
     handoff: { receiver: { unconfirmedCopiesOf: () => this.handedOff } },
-    formerOwners: { onTakeOver: (_id: unknown, _by: unknown, stamp: number) => this.takeovers.push(stamp) },
+    formerOwners: {
+      onTakeOverVote() {},
+      onTakeOver: (_id: unknown, _by: unknown, stamp: number) => this.takeovers.push(stamp),
+    },
+  };
+  readonly reservations: Reservations = new Reservations({
+    ...this.#deps,
+    blockingCopies: new BlockingCopies(this.#deps as never),
   } as never);
 
   hold(host: string, stamp: number): void {
