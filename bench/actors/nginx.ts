@@ -1,5 +1,5 @@
-// A real nginx in front of the hosts, set up as docs/GUIDE-ACTORS.md advises. It never sends a POST again that a host
-// may have got.
+// A real nginx in front of the hosts, as in docs/GUIDE-ACTORS.md, but without its retries after a 503, which would hide
+// failures. It never sends a POST again that a host may have got.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
