@@ -40,6 +40,10 @@ export interface Condition {
   readonly level?: 'info';
   /** It is not reported if it ends within this time. Default 0. */
   readonly afterMs?: number;
+  /** Whether `afterMs` delays only the announcement, and not its place in the list. */
+  readonly isListedAtOnce?: boolean;
+  /** For occurrences that each matter, and that traffic cannot multiply, such as pauses of the process. */
+  readonly isAnnouncedEachTime?: boolean;
   /** Whether it still holds. By default, it does until a minute after it was last raised. */
   readonly lasts?: () => boolean;
   /** Whether a node without a logger emits it as a process warning. */

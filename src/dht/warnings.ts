@@ -24,10 +24,6 @@ export interface Warning {
 export interface Problem extends Omit<Condition, 'name' | 'level'> {
   readonly name?: ConditionName;
   readonly level?: 'error' | 'info';
-  /** Whether `afterMs` delays only the announcement, and not its place in the list. */
-  readonly isListedAtOnce?: boolean;
-  /** For occurrences that each matter, and that traffic cannot multiply, such as pauses of the process. */
-  readonly isAnnouncedEachTime?: boolean;
 }
 
 export interface WarningsDeps {

@@ -26,7 +26,6 @@ import type { Alarm } from '../../base/runtime/alarms.js';
 import { CLOCK_RATIO, type ElapsedClock } from '../../base/runtime/elapsed-clock.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { processOf } from '../../base/wire/addresses.js';
-import type { Reports } from '../reports.js';
 import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
 import type { LossCause } from './losses.js';
 import type { Book } from './pledges/book.js';
@@ -36,7 +35,7 @@ import { Witnesses, type WitnessesDeps } from './witnesses.js';
 
 export type LeasesDeps = ResumptionDeps &
   WitnessesDeps & {
-    readonly reports: Reporter & Pick<Reports, 'warnings'>;
+    readonly reports: Reporter;
     readonly elapsed: ElapsedClock;
     readonly books?: Books | undefined;
   };
@@ -255,7 +254,7 @@ export class Leases {
     if (pausedMs < PAUSE_FRACTION * group.leaseMs || this.#reportedCheckAt === this.#nextCheckAt) return;
     this.#reportedCheckAt = this.#nextCheckAt;
     const detail = `this process was stopped, or its event loop was blocked, for at least ${pausedMs} ms of a lease of ${group.leaseMs} ms: find the cause, or raise leaseMs`;
-    this.#deps.reports.warnings.add({
+    this.#deps.reports.raise({
       name: 'paused',
       warning: new DisgoverError('TIMEOUT', detail),
       fields: { pausedMs },

@@ -21,7 +21,6 @@ import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import { times } from '../times.js';
-import type { Warnings } from '../warnings.js';
 import type { Liveness } from './liveness.js';
 import { type Quorum, RECENT_RESPONSE_MS } from './quorum.js';
 
@@ -29,7 +28,7 @@ export interface GroupSizeDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'quorum' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
   readonly routing: Pick<Routing, 'size' | 'closest'>;
-  readonly reports: Pick<Reporter, 'raise'> & { readonly warnings: Warnings };
+  readonly reports: Pick<Reporter, 'raise'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes'>;
   readonly quorum: Pick<Quorum, 'ping'>;
   readonly groupTerms:
@@ -96,7 +95,7 @@ export class GroupSize {
     if (detail === undefined) return;
     const afterMs = this.#hasHadQuorum ? QUORUM_LOST_MS : times.silentNodeMs;
     const warning = new DisgoverError('CLAIM_UNDECIDED', detail);
-    reports.warnings.add({
+    reports.raise({
       name: 'belowQuorum',
       warning,
       get fields() {
