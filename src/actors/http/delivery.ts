@@ -15,6 +15,7 @@ import type { Activations } from '../activations.js';
 import { hostKeyOf } from '../host-key.js';
 import type { Locator } from '../locator.js';
 import type { Settings } from '../options.js';
+import { isGatewayError } from '../reachability/complaints.js';
 import type { Reachability } from '../reachability/reachability.js';
 import type { Reports } from '../reports.js';
 import type { ActorSpan } from '../spans.js';
@@ -169,6 +170,8 @@ export class Delivery {
       span?.end();
     }
     errand.span?.setStatusCode(exchange.status);
+    // A sidecar keeps responding like that after the actor has moved.
+    if (isGatewayError(exchange.status)) this.#deps.locator.forget(target.name, target.owner);
     if (result !== REFUSED && host.url !== settings.url) reports.counts.forwarded++;
     if (result === REFUSED && !exchange.isRepeatable)
       throw new DisgoverError(

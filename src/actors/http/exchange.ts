@@ -100,8 +100,7 @@ export class Exchange implements Watched {
     return new Promise((resolve, reject) => {
       const accept = (answer: IncomingMessage, pass: () => Result) => {
         this.#answer = answer;
-        host.complaints.onResponse(this, answer.statusCode as number);
-        host.onServed();
+        host.onResponse(this, answer.statusCode as number);
         try {
           body?.commit();
           resolve(pass());

@@ -16,6 +16,10 @@ export interface ComplaintsDeps<Target> {
   readonly complain: (target: Target, complaint: Complaint) => void;
 }
 
+export function isGatewayError(status: number | undefined): boolean {
+  return status === 502 || status === 503 || status === 504;
+}
+
 /** About one host. */
 export class Complaints<Target> {
   readonly #deps: ComplaintsDeps<Target>;
@@ -29,7 +33,7 @@ export class Complaints<Target> {
 
   onResponse(target: Target, status: number): void {
     this.#silentSince = undefined;
-    if (status >= 502 && status <= 504) this.onFailure(target);
+    if (isGatewayError(status)) this.onFailure(target);
     else this.#failingSince = undefined;
   }
 

@@ -6,7 +6,7 @@ import { idOf } from '../../../src/index.js';
 import { VirtualRuntime } from '../../../src/testing/index.js';
 
 /** After how many seconds a request without a response is given up, while the host's node keeps responding. */
-async function secondsUntilAbandoned(hasName: boolean): Promise<number | undefined> {
+async function secondsUntilAbandoned(hasNameForMs: number, isBlocked = false): Promise<number | undefined> {
   const runtime = new VirtualRuntime();
   const deps = {
     runtime,
@@ -14,7 +14,8 @@ async function secondsUntilAbandoned(hasName: boolean): Promise<number | undefin
     timeoutMs: 20_000,
     complain() {},
     lateMs: () => 250,
-    hasName: async () => hasName,
+    hasName: async () => runtime.now() < sentAt + hasNameForMs,
+    connect: () => new Promise(() => {}),
   };
   const host = new RemoteHost(deps as unknown as RemoteHostDeps);
   const sentAt = runtime.now();
@@ -23,6 +24,7 @@ async function secondsUntilAbandoned(hasName: boolean): Promise<number | undefin
     seconds ??= (runtime.now() - sentAt) / 1_000;
   };
   host.add({ name: 'a', owner: { id: idOf('a') }, isAnswered: false, abandon });
+  if (isBlocked) void host.waitForConnection({ name: 'a', owner: { id: idOf('a') } }, new AbortScope());
   await runtime.advance(120_000);
   return seconds;
 }
@@ -46,6 +48,15 @@ describe('the sockets that lead to a host', () => {
     expect(abandoned.size).to.equal(100);
   });
 
+  it("are not opened on a guess after a gateway's error, which a sidecar may have sent", () => {
+    const host = hostWith({ runtime: new VirtualRuntime() });
+    const isFreshAfter = (status: number) => {
+      host.onResponse(target, status);
+      return host.isFresh;
+    };
+    expect([502, 503, 504, 500].map(isFreshAfter)).to.deep.equal([false, false, false, true]);
+  });
+
   it('have no TCP keep-alive while it is unresponsive, so that the lease decides', async () => {
     const [runtime, delays] = [new VirtualRuntime(), [] as unknown[]];
     const socket = Object.assign(new Socket(), {
@@ -67,10 +78,18 @@ describe('the sockets that lead to a host', () => {
 
 describe('a forwarded request that gets no response', () => {
   it('keeps waiting while its host has the actor, since a handler may take any time', async () => {
-    expect(await secondsUntilAbandoned(true)).to.equal(undefined);
+    expect(await secondsUntilAbandoned(Infinity)).to.equal(undefined);
   });
 
   it('is given up if its host still lacks the actor after `timeoutMs` and a lease', async () => {
-    expect(await secondsUntilAbandoned(false)).to.be.within(25, 27);
+    expect(await secondsUntilAbandoned(0)).to.be.within(25, 27);
+  });
+
+  it('is given up soon after its host has released the actor, as one does that stands aside', async () => {
+    expect(await secondsUntilAbandoned(9_500)).to.be.within(10, 13);
+  });
+
+  it('is given up if its host has the actor, but gives no connection for `timeoutMs` and a lease', async () => {
+    expect(await secondsUntilAbandoned(Infinity, true)).to.be.within(25, 27);
   });
 });
