@@ -4,6 +4,8 @@
 // node id alone. If voters disagree, both claimants may insist or both may yield, and then neither wins.
 //
 // Invariant: a voter that keeps refusing a claimant goes back to node ids, until the tie ends. So all voters come to agree.
+// Voters do not all go back at the same moment, which prolongs a tie among many claimants. So unless a voter is connected
+// to a node of such a release, it goes back only after times.reservedMs.
 
 import { utf8 } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -26,12 +28,18 @@ const MAX_CLAIMANTS = 128;
 interface Tie {
   /** By node id. At most MAX_CLAIMANTS entries. */
   readonly refusedBallots: Map<ContactId, number>;
+  readonly since: number;
   askedAt: number;
   isStuck: boolean;
 }
 
 export class Ties {
   readonly #ties = new LatestMap<ContactId, Tie>(MAX_TIES);
+  readonly #hasPeerWithoutRanks: () => boolean;
+
+  constructor(hasPeerWithoutRanks: () => boolean) {
+    this.#hasPeerWithoutRanks = hasPeerWithoutRanks;
+  }
 
   /** The vote for a claimant whose rival has reserved the id. */
   refuse(id: ContactId, claimant: EncodedContact, rival: EncodedContact, now: number): 'yield' | 'retry' {
@@ -39,19 +47,19 @@ export class Ties {
     const tie: Tie =
       last && now - last.askedAt < TIE_ENDS_MS
         ? last
-        : { refusedBallots: new Map(), askedAt: now, isStuck: false };
+        : { refusedBallots: new Map(), since: now, askedAt: now, isStuck: false };
     const ballots = tie.refusedBallots.get(claimant.id) ?? 0;
     tie.askedAt = now;
-    tie.isStuck ||= ballots >= BALLOTS_BY_HASH || tie.refusedBallots.size >= MAX_CLAIMANTS;
+    tie.isStuck ||= ballots >= BALLOTS_BY_HASH && (now - tie.since >= times.reservedMs || this.#hasPeerWithoutRanks());
     this.#ties.set(id, tie);
     const mustYield = this.precedes(id, rival, claimant);
-    if (!tie.isStuck) tie.refusedBallots.set(claimant.id, ballots + (mustYield ? BALLOTS_PER_YIELD : 1));
+    if (ballots > 0 || tie.refusedBallots.size < MAX_CLAIMANTS) tie.refusedBallots.set(claimant.id, ballots + (mustYield ? BALLOTS_PER_YIELD : 1));
     return mustYield ? 'yield' : 'retry';
   }
 
   /** Goes back to node ids at once, for a tie in which some voter is known to use them. */
   ignoreRanks(id: ContactId, now: number): void {
-    this.#ties.set(id, { refusedBallots: new Map(), askedAt: now, isStuck: true });
+    this.#ties.set(id, { refusedBallots: new Map(), since: now, askedAt: now, isStuck: true });
   }
 
   /** Whether the claimant has priority over the other one. */
