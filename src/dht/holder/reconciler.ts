@@ -40,6 +40,8 @@ type Fetchers = Pick<ShareSender, 'newcomers' | 'newcomersSince'>;
 interface Changes {
   readonly joined: readonly EncodedContact[];
   readonly departed: readonly EncodedContact[];
+  /** These are still in the table, but have just failed, so they no longer count as holders. */
+  readonly failing: readonly EncodedContact[];
   /** The nodes that may still lack their copies, and so cannot send. */
   readonly settling: readonly EncodedContact[];
 }
@@ -137,7 +139,8 @@ export class Reconciler {
     this.#departed.clear();
     const recentJoins = [...this.#joins.values()].filter(({ at }) => this.#now - at < times.settlingMs);
     const settling = [...recentJoins.map(({ node }) => node), ...this.#fetchers.newcomers];
-    return { joined: joins.map(({ node }) => node), departed, settling };
+    const failing = this.#deps.routing.quarantinedNodes().filter((node) => this.#isInTable(node));
+    return { joined: joins.map(({ node }) => node), departed, failing, settling };
   }
 
   /** The ids whose closing senders have probably exited, so that the routing table shows their proper holders. */
@@ -207,7 +210,10 @@ export class Reconciler {
   }
 
   /** The nodes that the changes have made holders of the id, if this node is the one to send it to them. */
-  #newHoldersToServe(id: ContactId, { joined, departed, settling }: Changes): readonly EncodedContact[] {
+  #newHoldersToServe(
+    id: ContactId,
+    { joined, departed, failing, settling }: Changes,
+  ): readonly EncodedContact[] {
     const { contact: self } = this.#deps.self;
     const replicas = this.#replicasOf(id);
     if (replicas.length === 0) return [];
@@ -216,7 +222,8 @@ export class Reconciler {
     const nodes = nodesNear(key, this.#deps, joined.length);
     const holders = holdersAmong(key, copies, nodes, this.#deps);
     // Joins must not offset departures: in a young group, a node that enters our table may have been a holder all along.
-    const holdersWithDeparted = holdersAmong(key, copies, [...nodes, ...departed], this.#deps);
+    // Nor may a failing holder make the next node look like one that already has the copy.
+    const holdersWithDeparted = holdersAmong(key, copies, [...nodes, ...departed, ...failing], this.#deps);
     const isNew = (node: EncodedContact) => isIn(joined, node) || !holdersWithDeparted.includes(node);
     const newHolders = holders.filter((node) => node !== self && isNew(node));
     if (newHolders.length === 0) return [];

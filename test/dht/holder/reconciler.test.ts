@@ -49,6 +49,7 @@ function holderAt(own: number, { hosts = [7], joined = [], departed = [], fetchi
     routing: {
       size: table.size,
       closest: (_key: unknown, count: number) => [...table].slice(0, count),
+      quarantinedNodes: () => [],
       storedContactOf: (node: EncodedContact) => (table.has(node) ? node : undefined),
     },
     contacts: {
@@ -167,6 +168,7 @@ describe('the pass after a departure', () => {
       routing: {
         size: count - 2,
         closest: (key: Key, most: number) => closestOf(key, group.slice(1, -1), most),
+        quarantinedNodes: () => [],
         storedContactOf: () => undefined,
       },
       contacts: { held, registrations: new LocalRegistrations(() => 0) },
