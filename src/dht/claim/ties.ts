@@ -50,10 +50,12 @@ export class Ties {
         : { refusedBallots: new Map(), since: now, askedAt: now, isStuck: false };
     const ballots = tie.refusedBallots.get(claimant.id) ?? 0;
     tie.askedAt = now;
-    tie.isStuck ||= ballots >= BALLOTS_BY_HASH && (now - tie.since >= times.reservedMs || this.#hasPeerWithoutRanks());
+    tie.isStuck ||=
+      ballots >= BALLOTS_BY_HASH && (now - tie.since >= times.reservedMs || this.#hasPeerWithoutRanks());
     this.#ties.set(id, tie);
     const mustYield = this.precedes(id, rival, claimant);
-    if (ballots > 0 || tie.refusedBallots.size < MAX_CLAIMANTS) tie.refusedBallots.set(claimant.id, ballots + (mustYield ? BALLOTS_PER_YIELD : 1));
+    if (ballots > 0 || tie.refusedBallots.size < MAX_CLAIMANTS)
+      tie.refusedBallots.set(claimant.id, ballots + (mustYield ? BALLOTS_PER_YIELD : 1));
     return mustYield ? 'yield' : 'retry';
   }
 

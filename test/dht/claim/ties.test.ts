@@ -32,7 +32,10 @@ describe('ties between claimants', () => {
 
   it('make exactly one of two claimants yield', () => {
     for (const id of ids) {
-      const votes = [besideRelease().refuse(id, smaller, larger, 0), besideRelease().refuse(id, larger, smaller, 0)];
+      const votes = [
+        besideRelease().refuse(id, smaller, larger, 0),
+        besideRelease().refuse(id, larger, smaller, 0),
+      ];
       expect(votes).to.have.members(['yield', 'retry']);
     }
   });
@@ -50,7 +53,8 @@ describe('ties between claimants', () => {
 
   it('stay ranked by hash for five seconds if no peer runs an earlier release', () => {
     const ties = new Ties(() => false);
-    for (let ms = 0; ms < 5_000; ms += 100) expect(ties.refuse(disputed, smaller, larger, ms)).to.equal('yield');
+    for (let ms = 0; ms < 5_000; ms += 100)
+      expect(ties.refuse(disputed, smaller, larger, ms)).to.equal('yield');
     expect(ties.refuse(disputed, smaller, larger, 5_000)).to.equal('retry');
   });
 
