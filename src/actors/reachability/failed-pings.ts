@@ -1,7 +1,7 @@
 // Notices an owner whose node takes no connections from us, although it keeps its actors.
 //
 // Such a node still dials its peers, so it keeps its lease and notices nothing. It is told at its `url`, and only warns:
-// its actors can still be reached, although finding them takes a claim each time.
+// its own clients are served, and so are other hosts as long as some holder has a connection to it.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -34,12 +34,12 @@ export class FailedPings {
       this.#streaks.delete(hostKeyOf(owner));
       return held;
     } catch {
-      this.#onFailure(owner);
+      this.onFailure(owner);
       return undefined;
     }
   }
 
-  #onFailure(owner: Contact): void {
+  onFailure(owner: Contact): void {
     const { runtime, leaseMs, tell } = this.#deps;
     const key = hostKeyOf(owner);
     const streak = this.#streaks.get(key) ?? { since: runtime.now(), count: 0 };
