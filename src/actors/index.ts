@@ -27,7 +27,7 @@ import { Router } from './http/router.js';
 import { Locator, normalName } from './locator.js';
 import { type Settings, settingsOf } from './options.js';
 import { OtherHosts } from './other-hosts.js';
-import { Reachability } from './reachability/reachability.js';
+import { type Endpoint, Reachability } from './reachability/reachability.js';
 import { Reports } from './reports.js';
 import type { Actors, ActorsOptions, ActorsReadiness, Elsewhere } from './types.js';
 
@@ -94,9 +94,12 @@ export function actors<Actor, Data extends object = object>(
   function attachTo(server: Server, nameOf: Attachment['nameOf']): () => void {
     const detach = attach(server, { ...shared, runtime: node.runtime, router, nameOf });
     const intake = Intake.of(server, node.runtime);
-    const endpoint = {
-      ask: probes.ask.bind(probes),
-      tellUndialled: probes.tellUndialled.bind(probes),
+    // A server that does not listen may be part of a simulation, whose URLs must not be dialled.
+    const endpoint: Endpoint = {
+      ask: async (witness) => (server.listening ? probes.ask(witness) : undefined),
+      tellUndialled(owner) {
+        if (server.listening) probes.tellUndialled(owner);
+      },
       overloadedAt: () => intake.overloadedAt,
     };
     reachability.endpoints.add(endpoint);
