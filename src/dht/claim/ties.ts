@@ -1,4 +1,5 @@
-// Decides which of two competing claimants retries, and which one yields. This affects only who wins, and how soon.
+// When two nodes claim the same id at once, a voter tells one node to retry and the other to back off. A poor choice
+// delays the claim, but cannot give the id two owners.
 //
 // Claimants are ranked by a hash of the id and their node id, so that no node wins all ties. Releases up to 0.7.0 rank them by
 // node id alone. If voters disagree, both claimants may insist or both may yield, and then neither wins.

@@ -222,7 +222,7 @@ export class Reconciler {
     const nodes = nodesNear(key, this.#deps, joined.length);
     const holders = holdersAmong(key, copies, nodes, this.#deps);
     // Joins must not offset departures: in a young group, a node that enters our table may have been a holder all along.
-    // Nor may a failing holder make the next node look like one that already has the copy.
+    // Failing nodes count here too. Without them, the next closest node would seem to have the copy already.
     const holdersWithDeparted = holdersAmong(key, copies, [...nodes, ...departed, ...failing], this.#deps);
     const isNew = (node: EncodedContact) => isIn(joined, node) || !holdersWithDeparted.includes(node);
     const newHolders = holders.filter((node) => node !== self && isNew(node));
