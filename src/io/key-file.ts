@@ -8,13 +8,14 @@ import { DisgoverError, quote } from '../base/errors.js';
 import { Identity } from '../base/identity/identity.js';
 import { limits } from '../base/limits.js';
 import { decodeText } from './files/decode-text.js';
+import { isMountedSecret } from './files/mounted-secret.js';
 import { pemOf } from './files/pem.js';
 import { reasonOf } from './files/read-file.js';
 import { readSecretFile } from './files/read-secret-file.js';
 import { syncFolder } from './files/sync-folder.js';
 
 export interface KeyFileOptions {
-  /** Receives `ERR_KEY_FILE_PERMISSIONS` if other users can access the file. The file is still used. */
+  /** Receives `ERR_KEY_FILE_PERMISSIONS` if other users can access the file, unless it is a mounted secret. The file is still used. */
   readonly onWarning?: (warning: DisgoverError) => void;
 }
 
@@ -148,6 +149,7 @@ async function read(path: string, { onWarning }: KeyFileOptions): Promise<Uint8A
   const { mode } = await stat(path).catch(() => ({ mode: OWNER_ALONE }));
   // Windows reports mode 0666 for every file.
   if ((mode & OTHERS) === 0 || process.platform === 'win32') return bytes;
+  if (await isMountedSecret(path)) return bytes;
   const detail = `${quote(path)} is open to others (${(mode & 0o777).toString(8).padStart(4, '0')}): chmod 600`;
   // The callback may be async. Awaiting it passes its rejection to the caller.
   await onWarning?.(new DisgoverError('KEY_FILE_PERMISSIONS', detail));
