@@ -37,6 +37,8 @@ export class ApiServer {
   isSilent = false;
   /** The user of a valid token without permissions. */
   isForbidden = false;
+  /** Returns the status of `/readyz`. */
+  readiness = () => 200;
   /** Answers everything with this status. */
   status: number | undefined;
   /** What was asked: `list`, `watch 101`, `group`. */
@@ -174,6 +176,7 @@ export class ApiServer {
       versions,
       preferredVersion: versions[0],
     };
+    if (url.pathname === '/readyz') return answer('', this.readiness());
     if (url.pathname === '/api') return answer({ kind: 'APIVersions', versions: ['v1'] });
     if (url.pathname === '/api/v1')
       return answer({ kind: 'APIResourceList', groupVersion: 'v1', resources: [] });

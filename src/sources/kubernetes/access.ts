@@ -1,9 +1,11 @@
 // Finds the API server and its credentials: from the pod's service account, a kubeconfig or a plain URL.
 
-import { access, readFile } from 'node:fs/promises';
-import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
+import { readFile } from 'node:fs/promises';
+import { DisgoverError, quote } from '../../base/errors.js';
 import type { AgentSettings } from '../http/agent.js';
 import type { HttpOptions } from '../http/request.js';
+import { credentialsOf } from './credentials.js';
+import { MAX_CHARACTERS, readKubeconfig } from './kubeconfig.js';
 import type { ResolvedKubernetesOptions } from './options.js';
 
 export interface Access extends AgentSettings {
@@ -15,32 +17,6 @@ export interface Access extends AgentSettings {
 /** Kubernetes mounts the service account here by default. */
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** The part of `@kubernetes/client-node` 1.x and 2.x that is used. The package is optional, and so are its types. */
-interface KubeConfig {
-  readonly clusters: readonly Cluster[];
-  readonly contexts: readonly { readonly user?: string }[];
-  readonly users: readonly unknown[];
-  readonly currentContext: string;
-  loadFromDefault(): void;
-  loadFromFile(path: string): void;
-  loadFromOptions(options: Pick<KubeConfig, 'clusters' | 'contexts' | 'users' | 'currentContext'>): void;
-  setCurrentContext(name: string): void;
-  getContextObject(name: string): unknown;
-  getCurrentCluster(): Cluster | null;
-  applyToHTTPSOptions(options: HttpOptions): Promise<void>;
-}
-
-interface Cluster {
-  readonly server: string;
-  readonly skipTLSVerify?: boolean;
-  readonly proxyUrl?: string | null;
-}
-
-/** The user of a context that names none. */
-const ANONYMOUS = { name: 'disgover: anonymous' };
-/** The longest path or output of a credential plugin that an error quotes. */
-const MAX_CHARACTERS = 300;
-
 /** @throws DisgoverError `ERR_K8S_NOT_IN_CLUSTER`, `ERR_PACKAGE_MISSING`, `ERR_BAD_SOURCE`. */
 export async function accessTo(
   options: ResolvedKubernetesOptions,
@@ -50,8 +26,20 @@ export async function accessTo(
   const { server, kubeconfig, context } = options;
   if (server !== undefined)
     return { server: new URL(server), hasCredentials: false, credentials: async () => ({}) };
-  if (kubeconfig !== undefined) return ofKubeconfig(kubeconfig, context);
-  return ofServiceAccount(env, folder);
+  if (kubeconfig === undefined) return ofServiceAccount(env, folder);
+  const config = await readKubeconfig(kubeconfig, context, env);
+  if (config !== undefined)
+    return {
+      server: new URL(config.cluster.server),
+      hasCredentials: true,
+      credentials: await credentialsOf(config),
+    };
+  // Without a kubeconfig, kubectl uses the service account too.
+  if (env.KUBERNETES_SERVICE_HOST && context === undefined) return ofServiceAccount(env, folder);
+  throw new DisgoverError(
+    'BAD_SOURCE',
+    `the kubeconfig ${quote(env.KUBECONFIG || '~/.kube/config', MAX_CHARACTERS)} is missing or empty`,
+  );
 }
 
 async function ofServiceAccount(env: NodeJS.ProcessEnv, folder: string): Promise<Access> {
@@ -75,73 +63,6 @@ async function ofServiceAccount(env: NodeJS.ProcessEnv, folder: string): Promise
   };
   // The API server is on the cluster's own network, which an outbound proxy cannot reach.
   return { server, hasCredentials: true, isNear: true, credentials };
-}
-
-async function ofKubeconfig(path: string, context: string | undefined): Promise<Access> {
-  const where = path === '' ? 'the kubeconfig' : `the kubeconfig ${quote(path, MAX_CHARACTERS)}`;
-  let config: KubeConfig;
-  try {
-    // Check the file first: the package takes seconds to load.
-    if (path !== '') await access(path);
-    config = await newKubeConfig();
-    if (path === '') config.loadFromDefault();
-    else config.loadFromFile(path);
-  } catch (cause) {
-    if (cause instanceof DisgoverError) throw cause;
-    throw new DisgoverError('BAD_SOURCE', `${where} cannot be read: ${quoteThrown(cause)}`, { cause });
-  }
-  if (context !== undefined) {
-    if (!config.getContextObject(context))
-      throw new DisgoverError('BAD_SOURCE', `${where} has no context ${quote(context)}`);
-    config.setCurrentContext(context);
-  }
-  readAsKubectl(config);
-  const { server, proxyUrl } = config.getCurrentCluster() ?? {};
-  if (server === undefined || !URL.canParse(server))
-    throw new DisgoverError('BAD_SOURCE', `${where} names no cluster in its current context`);
-  return {
-    server: new URL(server),
-    hasCredentials: true,
-    credentials: async () => {
-      const options: HttpOptions = {};
-      try {
-        await config.applyToHTTPSOptions(options);
-      } catch (cause) {
-        const said = quote(String(cause instanceof Error ? cause.message : cause).trim(), MAX_CHARACTERS);
-        throw new DisgoverError('SOURCE_DENIED', `${where} gives no credentials: ${said}`, { cause });
-      }
-      // The package creates an agent, and so a connection, per request. Only a proxy needs that agent.
-      if (!proxyUrl) delete options.agent;
-      return options;
-    },
-  };
-}
-
-/**
- * Works around two differences from kubectl. The package refuses `http://` unless `skipTLSVerify` is set, and
- * it drops the cluster's CA in a context without a user.
- */
-function readAsKubectl(config: KubeConfig): void {
-  const clusters = config.clusters.map((cluster) =>
-    cluster.server.startsWith('http:') ? { ...cluster, skipTLSVerify: true } : cluster,
-  );
-  const contexts = config.contexts.map((context) => ({ ...context, user: context.user ?? ANONYMOUS.name }));
-  const users = [...config.users, ANONYMOUS];
-  config.loadFromOptions({ clusters, contexts, users, currentContext: config.currentContext });
-}
-
-async function newKubeConfig(): Promise<KubeConfig> {
-  const name = '@kubernetes/client-node';
-  try {
-    const { KubeConfig } = (await import(name)) as { readonly KubeConfig: new () => KubeConfig };
-    return new KubeConfig();
-  } catch (cause) {
-    throw new DisgoverError(
-      'PACKAGE_MISSING',
-      `a kubeconfig is read by another package: npm install ${name}@1`,
-      { cause },
-    );
-  }
 }
 
 function notInCluster(why: string, cause?: unknown): DisgoverError {

@@ -24,6 +24,12 @@ export interface WatchEvent {
   readonly object?: unknown;
 }
 
+interface Reply {
+  readonly response: IncomingMessage;
+  /** Whether the request had no credentials. */
+  readonly isAnonymous: boolean;
+}
+
 export class ApiClient {
   readonly #access: Access;
   readonly #context: HttpContext;
@@ -79,11 +85,43 @@ export class ApiClient {
   }
 
   async #open(url: URL): Promise<IncomingMessage> {
+    let reply = await this.#request(url);
+    if (reply.response.statusCode === 403) {
+      await this.#checkReady(await this.#messageOf(url, reply.response));
+      // The server may have become ready only after it refused.
+      reply = await this.#request(url);
+    }
+    if (reply.response.statusCode === 200) return reply.response;
+    throw await this.#refusal(url, reply);
+  }
+
+  async #request(url: URL): Promise<Reply> {
     const { headers, agent = this.#agent, ...credentials } = await this.#credentials();
     const options = { ...credentials, headers: { ...headers, accept: 'application/json' }, agent };
-    const response = await get(url, options, this.#context);
-    if (response.statusCode === 200) return response;
-    throw await this.#refusal(url, response);
+    const hasToken = Object.keys(options.headers).some((name) => name.toLowerCase() === 'authorization');
+    const isAnonymous = !hasToken && !credentials.cert && !credentials.auth;
+    return { response: await get(url, options, this.#context), isAnonymous };
+  }
+
+  /**
+   * A server that is starting forbids everything until it has loaded its Roles, even `/readyz`, which is normally public.
+   * So only the 403 of a ready server shows that a Role is missing. `said` is the message of that 403.
+   */
+  async #checkReady(said: string): Promise<void> {
+    const url = this.#url('/readyz');
+    const { response } = await this.#request(url);
+    await this.#messageOf(url, response);
+    const { statusCode = 0 } = response;
+    if (statusCode === 429 || statusCode >= 500)
+      throw new DisgoverError(
+        'SOURCE_UNREACHABLE',
+        `${url.host} is starting or not ready, and responds with 403: ${said}`,
+      );
+    if (statusCode === 403)
+      throw new DisgoverError(
+        'SOURCE_DENIED',
+        `${url.host} is probably starting, since it forbids even /readyz (403). If this lasts, check the account's permissions: ${said}`,
+      );
   }
 
   #credentials(): Promise<HttpOptions> {
@@ -95,14 +133,23 @@ export class ApiClient {
     );
   }
 
-  async #refusal(url: URL, response: IncomingMessage): Promise<unknown> {
-    const { statusCode = 0 } = response;
+  /** Reads the body of a refusal, which is usually a `Status` object, and quotes its message. */
+  async #messageOf(url: URL, response: IncomingMessage): Promise<string> {
     const text = await readText(url, response, MAX_STATUS_BYTES, this.#context).catch(() => '');
-    if (statusCode === 410) return new Gone();
-    // The body is usually a `Status` object.
     const { message } = Object(tryJson(text)) as { readonly message?: unknown };
-    const said = quote(typeof message === 'string' ? message : text, MAX_MESSAGE_CHARACTERS);
+    return quote(typeof message === 'string' ? message : text, MAX_MESSAGE_CHARACTERS);
+  }
+
+  async #refusal(url: URL, { response, isAnonymous }: Reply): Promise<unknown> {
+    const { statusCode = 0 } = response;
+    const said = await this.#messageOf(url, response);
+    if (statusCode === 410) return new Gone();
     const refusal = (code: FaultCode, why: string) => new DisgoverError(code, `${url.host} ${why}`);
+    if (statusCode === 401 && isAnonymous)
+      return refusal(
+        'SOURCE_DENIED',
+        'requires credentials (401), and none were sent: give a kubeconfig whose context has a user with a token or certificate',
+      );
     if (statusCode === 401)
       return refusal('SOURCE_DENIED', `does not accept the token or certificate (401): ${said}`);
     if (statusCode === 403) return refusal('SOURCE_DENIED', `forbids it (403), ${said}: ${ROLE_ADVICE}`);

@@ -225,6 +225,29 @@ describe('kubernetes', () => {
     });
   });
 
+  context('when the server responds with 403 while it starts', () => {
+    for (const [status, code] of [
+      [403, 'ERR_SOURCE_DENIED'],
+      [500, 'ERR_SOURCE_UNREACHABLE'],
+    ] as const)
+      it(`advises no Role if /readyz responds with ${status}`, async () => {
+        server.isForbidden = true;
+        server.readiness = () => status;
+        expect((await expectCode(follow().next(), code)).message)
+          .to.contain('starting')
+          .and.not.contain('Role');
+      });
+
+    it('reports nothing if the server is ready a moment later', async () => {
+      server.isForbidden = true;
+      server.readiness = () => {
+        server.isForbidden = false;
+        return 200;
+      };
+      expect(await follow().next()).to.deep.equal([]);
+    });
+  });
+
   describe('its error code', () => {
     const cases: [what: string, code: ErrorCode, set: () => void, words: RegExp][] = [
       [
@@ -233,7 +256,7 @@ describe('kubernetes', () => {
         () => (server.isForbidden = true),
         /403.*Role.*endpointslices/,
       ],
-      ['the token is wrong', 'ERR_SOURCE_DENIED', () => (server.token = 'other'), /401/],
+      ['a token is required', 'ERR_SOURCE_DENIED', () => (server.token = 'other'), /401.*none were sent/],
       ['there is no such API', 'ERR_K8S_UNSUPPORTED', () => (server.status = 404), /discovery\.k8s\.io/],
       [
         'there is no version that is known',
@@ -462,7 +485,9 @@ describe('accessTo', () => {
       const failing = await readWith(kubeconfig('https://127.0.0.1:1', {}, { token: undefined, exec }));
       expect((await expectCode(failing.next(), 'ERR_SOURCE_DENIED')).message).to.contain('session expired');
       const missing = { ...exec, command: 'no-such-plugin' };
-      const reading = await readWith(kubeconfig('https://127.0.0.1:1', {}, { exec: missing }));
+      const reading = await readWith(
+        kubeconfig('https://127.0.0.1:1', {}, { token: undefined, exec: missing }),
+      );
       expect((await expectCode(reading.next(), 'ERR_SOURCE_DENIED')).message).to.contain('no-such-plugin');
     });
 
