@@ -1,7 +1,6 @@
 // The part that most sources share: they report their seeds only when these have changed.
 
 import type { BootstrapSource } from '../base/contracts/bootstrap-source.js';
-import { limits } from '../base/limits.js';
 
 /**
  * A source that passes on the updates of `read`, unless at most the order of the seeds has changed. A hint is
@@ -13,8 +12,7 @@ export function sourceOfChanges(name: string, read: BootstrapSource['seeds']): B
     async *seeds(signal, node) {
       let last: string | undefined;
       try {
-        for await (const { seeds: all, faults = [], hint: ifEmpty } of read(signal, node)) {
-          const seeds = all.slice(0, limits.seedsPerSource);
+        for await (const { seeds, faults = [], hint: ifEmpty } of read(signal, node)) {
           const hint = seeds.length === 0 && faults.length === 0 ? ifEmpty : undefined;
           const texts = [
             ...seeds.map((seed) => JSON.stringify(seed)),

@@ -49,6 +49,8 @@ export class JoinReports {
     const address = placeTextOf({ addresses });
     const isDown = DOWN_CODES.has(error.fault);
     const retryMs = seed.hasOtherId ? SETTLE_MS : 0;
+    // A node that has joined may never ask a spare seed again, and so would not see it recover.
+    const isNeeded = () => this.#isNotJoined() || this.#join.seeds.all.includes(seed);
     const isLogged = reports.raise({
       name: 'seedFailing',
       key: isDown ? address : `${address} ${error.code}`,
@@ -56,7 +58,8 @@ export class JoinReports {
       title,
       fields,
       afterMs: mayBeDown && isDown ? SEED_DOWN_MS : retryMs,
-      lasts: () => seed.fault !== undefined && !seed.isFaultStale && !seed.isSelf && isListed(seed),
+      lasts: () =>
+        seed.fault !== undefined && !seed.isFaultStale && !seed.isSelf && isListed(seed) && isNeeded(),
     });
     if (!isLogged && seed.failures === 1) options.logger.info(fields, title);
   }

@@ -6,9 +6,9 @@ import type { KnownSeed, SeedList } from './seed-list.js';
 
 /** One attempt at each seed. */
 export interface Round {
-  /** When to stop waiting for seed sources that have not reported yet. */
+  /** When to stop waiting for seed sources that have not reported yet, and for further spare seeds. */
   readonly sourcesDeadline: number;
-  /** The seeds that have responded or failed in this round. */
+  /** The seeds that have responded or failed in this round, or have come into use too late for it. */
   readonly finishedSeeds: Set<KnownSeed>;
 }
 

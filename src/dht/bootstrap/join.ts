@@ -25,6 +25,7 @@ import { MAX_BACKOFF_MS, MIN_BACKOFF_MS, seedBackoffMs } from './backoff.js';
 import { type JoinFacts, joinStatus, type Round } from './join-status.js';
 import {
   fallbackOf,
+  hasNotAdmittedUs,
   isFailing,
   isFallbackSeed,
   isListed,
@@ -149,8 +150,7 @@ export class Join {
   /** Replaces the seeds that `origin` supplies. New seeds are asked at once if the routing table is empty. */
   setSeeds(origin: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
-    const nextTryAt = this.#deps.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
-    const hasListChanged = this.seeds.setSeeds(origin, targets, nextTryAt);
+    const hasListChanged = this.seeds.setSeeds(origin, targets, this.#firstTryAt());
     if (hasListChanged) this.seeds.changedAt = this.#now;
     this.update();
   }
@@ -293,6 +293,11 @@ export class Join {
     const { expected, isClientOnly } = this.#deps;
     if (expected !== undefined) return Math.min(expected * START_DELAY_MS_PER_NODE, MAX_START_DELAY_MS);
     return this.seeds.askable.length > 1 && !isClientOnly() ? START_DELAY_MS : 0;
+  }
+
+  /** When to ask a new seed. */
+  #firstTryAt(): number {
+    return this.#deps.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
   }
 
   #randomTimeWithin(ms: number): number {
@@ -461,6 +466,9 @@ export class Join {
   #endAttempt(seed: KnownSeed): void {
     seed.isBeingAsked = false;
     this.#round?.finishedSeeds.add(seed);
+    // A round does not wait for late spares, or a long list of unresponsive seeds would delay `start` by minutes.
+    for (const spare of this.seeds.replaceIfFailed(seed, () => this.#firstTryAt()))
+      if (this.#round && this.#now > this.#round.sourcesDeadline) this.#round.finishedSeeds.add(spare);
     this.#pausedUntil = undefined;
     this.update();
   }
@@ -513,9 +521,4 @@ export class Join {
 
 function isUntried({ triedAt }: KnownSeed): boolean {
   return triedAt === undefined;
-}
-
-/** Whether the seed is alive, but refuses this node until a control plane admits it. */
-function hasNotAdmittedUs({ fault: error }: KnownSeed): boolean {
-  return error?.fault === 'GUEST' || error?.fault === 'NOT_ADMITTED';
 }

@@ -3,6 +3,10 @@
 // A host name with several addresses, such as that of a Compose service, is the origin of one more seed for each. A
 // dial of the name would not do: resolvers put the nearest address first, so a node would meet only itself, or its
 // neighbour. The name stays a seed, and is resolved again when it is retried.
+//
+// A source may list more seeds than a node should poll. Each list is therefore a queue: its first seeds are in use, and the
+// others are spares. Invariant: a seed stays in use until it fails or is no longer listed, however the source orders its
+// next list. A seed that fails goes to the back, so all spares get their turn.
 
 import { isLiteral } from '../../base/address/host.js';
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
@@ -19,10 +23,13 @@ export interface SeedOrigin {
   readonly name: string;
   /** If set, these are fallback seeds: they are asked only if all other seeds fail. */
   readonly fallback?: Fallback | undefined;
+  /** How many of its seeds are in use at a time. Default: all. */
+  readonly maxInUse?: number;
 }
 
 export interface KnownSeed {
   target: DialTarget;
+  readonly kind: AddressKind;
   /** The seed's position in each list that contains it. Empty if all lists have dropped it. */
   readonly rankByOrigin: Map<SeedOrigin, number>;
   isBeingAsked: boolean;
@@ -56,9 +63,14 @@ const MAX_ADDRESSES_OF_NAME = 16;
 export class SeedList {
   /** When a seed was last added or dropped. */
   changedAt = 0;
-  // The seeds, keyed by their addresses. Holds at most limits.seedsPerSource for each source, and
+  // The seeds, keyed by their addresses. Holds at most MAX_LISTED_SEEDS for each source, and
   // MAX_ADDRESSES_OF_NAME for each name among those.
   readonly #byKey = new Map<string, KnownSeed>();
+  // These two hold only seeds of #byKey.
+  readonly #queues = new Map<SeedOrigin | undefined, Set<KnownSeed>>();
+  readonly #inUse = new Set<KnownSeed>();
+  /** No seed has a higher rank. */
+  #lastRank = 0;
   #addresses: ReadonlySet<string> = new Set();
   readonly #mustFallbackWait: () => boolean;
 
@@ -96,7 +108,7 @@ export class SeedList {
    * larger of those two counts, not their sum.
    */
   get otherNodeCount(): number {
-    const listedSeeds = this.all.filter((seed) => isListed(seed) && seed.asOrigin === undefined);
+    const listedSeeds = this.withSpares.filter((seed) => isListed(seed) && seed.asOrigin === undefined);
     const others = countByAddressKind(listedSeeds.filter(({ isSelf }) => !isSelf));
     const self = countByAddressKind(listedSeeds.filter(({ isSelf }) => isSelf));
     // DNS lists a dual-stack host twice, once for IPv4 and once for IPv6. If we have recognised ourselves in only
@@ -106,7 +118,12 @@ export class SeedList {
     return others.notSingleIp + Math.max(others.ipv4, others.ipv6, 0);
   }
 
+  /** The seeds in use. */
   get all(): readonly KnownSeed[] {
+    return [...this.#inUse];
+  }
+
+  get withSpares(): readonly KnownSeed[] {
     return [...this.#byKey.values()];
   }
 
@@ -121,10 +138,26 @@ export class SeedList {
     this.#replaceListOf(origin, targets, nextTryAt);
     for (const seed of previousSeeds)
       if (seed.asOrigin !== undefined && !isListed(seed)) this.#replaceListOf(seed.asOrigin, [], nextTryAt);
+    this.#useFrontOfQueues(nextTryAt, nextTryAt);
     this.#dropUnlistedSeeds();
-    const all = this.all;
+    const all = this.withSpares;
     this.#addresses = new Set(all.flatMap(({ target }) => addressesOf(target).map(addressKey)));
     return all.length !== previousSeeds.size || all.some((seed) => !previousSeeds.has(seed));
+  }
+
+  /**
+   * Replaces a seed that has failed with the next spare, if there is one. Returns the seeds that have come into use.
+   * An untried spare is due at `firstTryAt()`. Any other takes over the backoff, so a longer list causes no more retries.
+   */
+  replaceIfFailed(seed: KnownSeed, firstTryAt: () => number): readonly KnownSeed[] {
+    if (this.#inUse.size === this.#byKey.size || !isReplaceable(seed)) return [];
+    for (const origin of seed.rankByOrigin.keys()) {
+      const queue = this.#queues.get(origin) as Set<KnownSeed>;
+      queue.delete(seed);
+      queue.add(seed);
+      seed.rankByOrigin.set(origin, ++this.#lastRank);
+    }
+    return this.#useFrontOfQueues(firstTryAt(), seed.nextTryAt);
   }
 
   /** Records what the seed's host name resolves to. One address of each family is one machine, and adds no seeds. */
@@ -134,7 +167,8 @@ export class SeedList {
       .map(([, address]) => address);
     const areSeveral = isListed(seed) && sorted.length > new Set(sorted.map(addressKindOf)).size;
     if (!areSeveral && seed.asOrigin === undefined) return;
-    const origin = seed.asOrigin ?? { name: `${namedAddressOf(seed)?.host}` };
+    // The addresses are in use only while their name is.
+    const origin = seed.asOrigin ?? { name: `${namedAddressOf(seed)?.host}`, maxInUse: 0 };
     seed.asOrigin = areSeveral ? origin : undefined;
     this.setSeeds(origin, areSeveral ? sorted.slice(0, MAX_ADDRESSES_OF_NAME) : [], nextTryAt);
   }
@@ -153,23 +187,45 @@ export class SeedList {
   /** Records the position of each target in the origin's list, and removes all other seeds from that list. */
   #replaceListOf(origin: SeedOrigin, targets: readonly DialTarget[], nextTryAt: number): void {
     const listedSeeds = new Set<KnownSeed>();
-    for (const [rank, target] of targets.entries()) {
+    for (const target of targets) {
       const seed = this.#getOrAdd(target, nextTryAt);
       if (shouldReplaceTarget(seed, target, origin)) seed.target = target;
-      if (!listedSeeds.has(seed)) seed.rankByOrigin.set(origin, rank);
       listedSeeds.add(seed);
     }
-    for (const seed of this.#byKey.values()) if (!listedSeeds.has(seed)) seed.rankByOrigin.delete(origin);
+    const previous = [...(this.#queues.get(origin) ?? [])];
+    for (const seed of previous) if (!listedSeeds.has(seed)) seed.rankByOrigin.delete(origin);
+    const hasSpares = origin.maxInUse && listedSeeds.size > origin.maxInUse;
+    const queue = hasSpares ? requeued(previous, listedSeeds) : listedSeeds;
+    for (const [rank, seed] of [...queue].entries()) seed.rankByOrigin.set(origin, rank);
+    this.#lastRank += queue.size;
+    if (queue.size > 0) this.#queues.set(origin, queue);
+    else this.#queues.delete(origin);
+  }
+
+  /** Returns the seeds that have come into use, and sets when they are due. */
+  #useFrontOfQueues(firstTryAt: number, retryAt: number): readonly KnownSeed[] {
+    const front = new Set<KnownSeed>();
+    for (const [origin, queue] of this.#queues)
+      for (const seed of [...queue].slice(0, origin?.maxInUse))
+        for (const one of [seed, ...(this.#queues.get(seed.asOrigin) ?? [])]) front.add(one);
+    for (const seed of this.#inUse) if (isListed(seed) && !front.has(seed)) this.#inUse.delete(seed);
+    const added = [...front].filter((seed) => !this.#inUse.has(seed));
+    for (const seed of added) {
+      seed.nextTryAt = isFailing(seed) ? retryAt : firstTryAt;
+      this.#inUse.add(seed);
+    }
+    return added;
   }
 
   #dropUnlistedSeeds(): void {
     const hasListedSeed = this.askable.some(isListed);
     for (const [key, seed] of this.#byKey) {
       if (isListed(seed)) continue;
-      const isFormerPeer = seed.id !== undefined && !seed.isSelf;
+      const isFormerPeer = seed.id !== undefined && !seed.isSelf && this.#inUse.has(seed);
       // If no listed seed is left, a former peer is our only way back into the network, so we keep it.
       if (!hasListedSeed && isFormerPeer) continue;
       this.#byKey.delete(key);
+      this.#inUse.delete(seed);
     }
   }
 
@@ -184,9 +240,26 @@ export class SeedList {
   }
 }
 
+/** The listed seeds in their previous order, then the new ones. Those that have failed come last. */
+function requeued(previous: readonly KnownSeed[], listed: ReadonlySet<KnownSeed>): Set<KnownSeed> {
+  const seeds = [...previous.filter((seed) => listed.has(seed)), ...listed];
+  return new Set([...seeds.filter((seed) => !isReplaceable(seed)), ...seeds]);
+}
+
+/** A seed that refuses this node stays in use: it shows that the group runs, and the spares would refuse too. */
+function isReplaceable(seed: KnownSeed): boolean {
+  return isFailing(seed) && !seed.isSelf && !seed.rejection && !hasNotAdmittedUs(seed);
+}
+
+/** Whether the seed is alive, but refuses this node until a control plane admits it. */
+export function hasNotAdmittedUs({ fault: error }: KnownSeed): boolean {
+  return error?.fault === 'GUEST' || error?.fault === 'NOT_ADMITTED';
+}
+
 function untriedSeed(target: DialTarget, nextTryAt: number): KnownSeed {
   return {
     target,
+    kind: addressKindOf(target),
     rankByOrigin: new Map(),
     isBeingAsked: false,
     isSelf: false,
@@ -260,7 +333,7 @@ type AddressKind = 'ipv4' | 'ipv6' | 'notSingleIp';
 
 function countByAddressKind(seeds: readonly KnownSeed[]): Record<AddressKind, number> {
   const counts = { ipv4: 0, ipv6: 0, notSingleIp: 0 };
-  for (const { target } of seeds) counts[addressKindOf(target)]++;
+  for (const { kind } of seeds) counts[kind]++;
   return counts;
 }
 

@@ -11,6 +11,8 @@ import { MAX_BACKOFF_MS, seedBackoffMs } from './backoff.js';
 
 /** After each update of a source, we wait this long before reading the next. */
 const MIN_UPDATE_GAP_MS = 100;
+/** Bounds the memory for the spare seeds of one source. */
+const MAX_LISTED_SEEDS = 10_000;
 
 export interface SourceWatchDeps {
   readonly source: BootstrapSource;
@@ -23,6 +25,7 @@ export interface SourceWatchDeps {
 }
 
 export class SourceWatch {
+  readonly maxInUse = limits.seedsPerSource;
   /** The number of seeds in the last update. Absent before the first update. */
   seedCount: number | undefined;
   updatedAt: number | undefined;
@@ -31,7 +34,7 @@ export class SourceWatch {
   /** Why the last read of the source failed. */
   fault: DisgoverError | undefined;
   nextTryAt: number | undefined;
-  /** An error for each unusable entry of the last update. limits.seedsPerSource caps how many are read. */
+  /** An error for each unusable entry of the last update, up to limits.seedsPerSource. */
   updateFaults: readonly DisgoverError[] = [];
   readonly #deps: SourceWatchDeps;
   readonly #abort = new AbortController();
@@ -109,15 +112,17 @@ export class SourceWatch {
     if (!Array.isArray(seeds))
       throw new DisgoverError('BAD_SEED', `${source.name}: seeds must be an array, got ${typeName(seeds)}`);
     const targets: DialTarget[] = [];
-    const faults: DisgoverError[] = [...(update.faults ?? [])].slice(0, limits.seedsPerSource);
-    for (const seed of seeds.slice(0, limits.seedsPerSource)) {
+    const faults: DisgoverError[] = [...(update.faults ?? [])];
+    if (seeds.length > MAX_LISTED_SEEDS)
+      faults.unshift(new DisgoverError('BAD_SEED', `only the first ${MAX_LISTED_SEEDS} seeds are used`));
+    for (const seed of seeds.slice(0, MAX_LISTED_SEEDS)) {
       try {
         targets.push(resolveSeed(seed, transports));
       } catch (error) {
         faults.push(asDisgoverError(error));
       }
     }
-    return { targets, faults };
+    return { targets, faults: faults.slice(0, limits.seedsPerSource) };
   }
 
   async #reportAndBackOff(fault: DisgoverError): Promise<void> {

@@ -4,7 +4,6 @@ import type { Answer, StringAnswer } from 'dns-packet';
 import { canonicalIp } from '../../base/address/ip.js';
 import type { Timer } from '../../base/contracts/runtime.js';
 import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { ExchangeContext } from './exchange.js';
@@ -24,11 +23,13 @@ const families = ['A', 'AAAA'] as const;
 const GRACE_MS = 300;
 /** The longest time until a failed address family is queried again. */
 const RETRY_MS = 30_000;
+/** A DNS message has at most 64 KiB, which holds fewer SRV records than this. */
+const MAX_TARGETS = 4_096;
 
 /** The last addresses by `family name`. They are used when one family fails and the other answers. */
 export class LastAddresses extends LatestMap<string, readonly string[]> {
   constructor() {
-    super(families.length * limits.seedsPerSource);
+    super(families.length * MAX_TARGETS);
   }
 }
 
@@ -77,18 +78,19 @@ export async function addressesOf(
   );
 }
 
-/** Takes the addresses of a name from the additional section of an SRV answer, which saves queries. */
-export function addressesIn(additionals: readonly Answer[], name: string): Addresses | undefined {
-  const records = additionals.flatMap((record) =>
-    (record.type === 'A' || record.type === 'AAAA') && record.name.toLowerCase() === name.toLowerCase()
-      ? [record]
-      : [],
-  );
-  if (records.length === 0) return undefined;
-  return {
-    hosts: hostsOf(records),
-    ttlMs: 1_000 * Math.min(...records.map(({ ttl = 0 }) => ttl)),
-  };
+/** The addresses in the additional section of an SRV answer, by their names in lower case. They save queries. */
+export function addressesIn(additionals: readonly Answer[]): ReadonlyMap<string, Addresses> {
+  const byName = new Map<string, Addresses>();
+  for (const record of additionals) {
+    if (record.type !== 'A' && record.type !== 'AAAA') continue;
+    const name = record.name.toLowerCase();
+    const { hosts = [], ttlMs = Number.POSITIVE_INFINITY } = byName.get(name) ?? {};
+    byName.set(name, {
+      hosts: [...hosts, ...hostsOf([record])],
+      ttlMs: Math.min(ttlMs, 1_000 * (record.ttl ?? 0)),
+    });
+  }
+  return byName;
 }
 
 /** `dns-packet` does not print addresses in canonical form. */

@@ -2,6 +2,8 @@
 
 import type { BootstrapSource, Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { DisgoverError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { sourceOfChanges } from '../seed-changes.js';
@@ -19,19 +21,34 @@ export type ReadSeeds = (
   servers: readonly Server[],
   context: ExchangeContext,
   node: SourceContext,
+  /** Receives the seeds of each target as soon as it is resolved. */
+  onSeeds: (seeds: readonly Seed[]) => void,
 ) => Promise<Reading>;
 
 /** Jitter keeps nodes that share a DNS cache from all querying at the moment its entry expires. */
 const JITTER_SHARE = 0.1;
 const MAX_JITTER_MS = 750;
+/**
+ * Shortly before a starting node stops waiting for its sources, it gets the targets that have resolved so far. If it got
+ * them sooner, one lost packet could make it believe that it is the only node.
+ */
+const FIRST_SEEDS_MS = limits.handshakeMs - 1_000;
 
 /** A failure ends the source. The node keeps its last seeds and restarts it after a backoff. */
 export function following(name: string, options: ResolvedDnsOptions, read: ReadSeeds): BootstrapSource {
   return sourceOfChanges(name, async function* (signal, node) {
     const { runtime } = node;
     const context = { runtime, signal, timeoutMs: options.timeoutMs };
-    while (!signal.aborted) {
-      const reading = await read(serversOf(options), context, node);
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      const resolved: Seed[] = [];
+      const whole = read(serversOf(options), context, node, (seeds) => resolved.push(...seeds));
+      if (isFirst) {
+        const timeout = { timers: runtime, ms: FIRST_SEEDS_MS };
+        // An error of `whole` is thrown below.
+        const inTime = await withTimeout(timeout, (scope) => abortable(whole, scope)).catch(() => undefined);
+        if (inTime === undefined && resolved.length > 0) yield { seeds: [...resolved] };
+      }
+      const reading = await whole;
       yield reading;
       const waitMs = Math.min(Math.max(reading.ttlMs, options.minTtlMs), options.maxTtlMs);
       const jitterMs = randomFraction(runtime) * Math.min(JITTER_SHARE * waitMs, MAX_JITTER_MS);

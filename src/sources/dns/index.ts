@@ -1,9 +1,9 @@
 // Seeds from the DNS: SRV records of a service, or the addresses of a name. Node only.
 
+import type { SrvData } from 'dns-packet';
 import { checkHost, checkPort, endpoint } from '../../base/address/host.js';
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
 import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { shuffled } from '../../base/runtime/random.js';
 import { badSource, checkSourceInteger, parseSourceUrl } from '../source-url.js';
@@ -34,6 +34,8 @@ export interface DnsNamesOptions extends DnsOptions {
   readonly port: number;
 }
 
+/** Each target takes two sockets while it is resolved. */
+const TARGETS_AT_ONCE = 64;
 const SRV_FORM = 'dnssrv://_service._proto.example.net[?server=127.0.0.1:5353]';
 const NAMES_FORM = 'dns://name.example.net:port[?server=127.0.0.1:5353]';
 
@@ -51,7 +53,7 @@ export function dnsSrv(source: string | DnsSrvOptions): BootstrapSource {
   const name = checkName('dnsSrv', given.name);
   const options = resolveDnsOptions('dnsSrv', given);
   const last = new LastAddresses();
-  return following(`dnssrv ${name}`, options, async (servers, context, { transport }): Promise<Reading> => {
+  return following(`dnssrv ${name}`, options, async (servers, context, { transport }, onSeeds) => {
     const scheme = options.scheme ?? transport;
     const { records, ttlMs, additionals } = await resolve({ name, type: 'SRV' }, servers, context);
     // The target "." means that the service is not offered.
@@ -64,16 +66,24 @@ export function dnsSrv(source: string | DnsSrvOptions): BootstrapSource {
         'DNS_NO_RECORDS',
         `${quote(name)} has no SRV records that name a target; for the addresses of a name use dns://NAME:PORT`,
       );
-    const readings = await Promise.allSettled(
-      targets.slice(0, limits.seedsPerSource).map(async ({ target, port }) => {
-        // Records are untrusted input.
-        checkHost(target);
-        checkPort(port);
-        if (scheme === 'wss') return { seeds: [`wss://${target}:${port}`], ttlMs };
-        const found = addressesIn(additionals, target) ?? (await addressesOf(target, servers, context, last));
-        return readingOf(found.hosts, port, scheme, found.ttlMs);
-      }),
-    );
+    const included = addressesIn(additionals);
+    const readTarget = async ({ target, port }: SrvData): Promise<Reading> => {
+      context.signal.throwIfAborted();
+      // Records are untrusted input.
+      checkHost(target);
+      checkPort(port);
+      if (scheme === 'wss') return { seeds: [`wss://${target}:${port}`], ttlMs };
+      const found = included.get(target.toLowerCase()) ?? (await addressesOf(target, servers, context, last));
+      const reading = readingOf(found.hosts, port, scheme, found.ttlMs);
+      onSeeds(reading.seeds);
+      return reading;
+    };
+    const readings: PromiseSettledResult<Reading>[] = [];
+    const unread = targets.entries();
+    const readInTurn = async () => {
+      for (const [i, target] of unread) [readings[i]] = await Promise.allSettled([readTarget(target)]);
+    };
+    await Promise.all(Array.from({ length: TARGETS_AT_ONCE }, readInTurn));
     return joined(readings, ttlMs);
   });
 }

@@ -2,7 +2,7 @@
 
 import type { SrvData } from 'dns-packet';
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { randomFraction } from '../../base/runtime/random.js';
+import { randomFraction, shuffled } from '../../base/runtime/random.js';
 
 export function inSrvOrder(records: readonly SrvData[], runtime: Runtime): SrvData[] {
   const priorities = [...new Set(records.map(({ priority = 0 }) => priority))].sort((a, b) => a - b);
@@ -16,7 +16,8 @@ export function inSrvOrder(records: readonly SrvData[], runtime: Runtime): SrvDa
 
 /** Records of weight 0 are sorted to the front, which gives them a small chance to be drawn. */
 function weightedShuffle(records: readonly SrvData[], runtime: Runtime): SrvData[] {
-  const left = records.toSorted((a, b) => (a.weight ?? 0) - (b.weight ?? 0));
+  // Without the shuffle, all nodes would draw records of weight 0 in the same order.
+  const left = shuffled(runtime, records).sort((a, b) => (a.weight ?? 0) - (b.weight ?? 0));
   const drawn: SrvData[] = [];
   while (left.length > 0) {
     const total = left.reduce((sum, { weight = 0 }) => sum + weight, 0);

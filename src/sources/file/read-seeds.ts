@@ -14,6 +14,9 @@ export interface ReadSeeds {
 
 /** The start of a JSON array or object. An IPv6 address in brackets does not match. */
 const documentStart = /^\s*(?:\[\s*(?:["{\]]|$)|\{)/;
+const opensBlock = /^\[|[[{]\s*$/;
+/** A whole address or contact that is not indented. */
+const seedLine = /^(?:\{.*\}\s*$|[^\s"#]+:\d)/;
 /** Blank lines and comments at the beginning, which may precede a document. */
 const commentsBefore = /^(?:\s*#[^\n]*(?:\n|$))+/;
 
@@ -57,7 +60,10 @@ function placesOf(saved: string | Uint8Array, where: string): readonly Place[] {
 function isDocument(text: string): boolean {
   if (!documentStart.test(text)) return false;
   const [first = '', ...others] = text.trim().split('\n');
-  return others.length === 0 || tryJson(first) === undefined;
+  if (others.length === 0 || tryJson(text) !== undefined) return true;
+  if (tryJson(first) !== undefined) return false;
+  // Either a document is broken, or only the first line of a list. A document may be half written, and must not be used.
+  return opensBlock.test(first) || !others.some((line) => seedLine.test(line));
 }
 
 /** Accepts an array, a snapshot, a registry's answer or a single contact. */

@@ -28,7 +28,7 @@ export interface RegistryOptions {
 }
 
 const OPTION_NAMES = ['url', 'intervalMs', 'timeoutMs', 'tokenFile', 'caFile'];
-/** Contacts for 64 seeds take 200 KB at most. */
+/** Enough for 300 contacts of the largest size, or thousands of usual ones. */
 const MAX_BYTES = 1_048_576;
 const JITTER_SHARE = 0.1;
 const EMPTY_HINT = 'the registry returned an empty list: check its path, and that nodes are registered there';

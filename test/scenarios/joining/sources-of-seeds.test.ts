@@ -67,7 +67,7 @@ describe('a source of seeds', () => {
       expect(node.state).to.equal('joined');
       const { sources } = node.bootstrap.explain();
       expect(sources.map(({ name, seeds }) => [name, seeds])).to.deep.equal([
-        ['flood', 64],
+        ['flood', 5_000],
         ['liar', undefined],
         ['odd', 1],
       ]);

@@ -166,12 +166,36 @@ describe('dnsSrv', () => {
     expect(await ask(server, '&scheme=wss').next()).to.deep.equal(['wss://n1.example.net:443']);
   });
 
-  it('yields at most 64 seeds', async () => {
+  it('yields every address with every port', async () => {
     const server = await serve(({ name }) => ({
       answers: Array.from({ length: 10 }, (_, i) => srv(name, 'n.example.net', 7000 + i)),
       additionals: Array.from({ length: 30 }, (_, i) => address('n.example.net', `10.0.0.${i + 1}`)),
     }));
-    expect(await ask(server).next()).to.have.length(64);
+    expect(await ask(server).next()).to.have.length(300);
+  });
+
+  it('resolves all targets of a large service', async () => {
+    const hosts = Array.from({ length: 70 }, (_, i) => [`n${i}.example.net`, [`10.0.0.${i + 1}`]]);
+    expect(await ask(await serve(zone(Object.fromEntries(hosts)))).next()).to.have.length(70);
+  });
+
+  it('yields the other targets while the lookup of one gets no response', async () => {
+    const server = await serve(({ name, type }) =>
+      type === 'SRV'
+        ? {
+            answers: [srv(name, 'lame.example.net', 1), srv(name, 'n.example.net', 7)],
+            additionals: [address('n.example.net', '10.0.0.1')],
+          }
+        : undefined,
+    );
+    const runtime = new VirtualRuntime();
+    const reading = read(
+      { name: SERVICE, servers: [server.address], timeoutMs: 10_000 },
+      sourceContext({ runtime }),
+    );
+    await until(() => server.asked.length === 3);
+    await runtime.advance(4_500);
+    expect(await reading.next()).to.deep.equal(['tcp://10.0.0.1:7']);
   });
 
   it('yields anew when the records change, once their TTL has passed, and only then', async () => {
@@ -428,6 +452,11 @@ describe('inSrvOrder', () => {
   it('has the lowest priority first', () => {
     const order = inSrvOrder([record(20, 0), record(0, 0), record(10, 5)], new VirtualRuntime());
     expect(order.map(({ priority }) => priority)).to.deep.equal([0, 10, 20]);
+  });
+
+  it('shuffles records that all have weight 0', () => {
+    const records = Array.from({ length: 20 }, (_, port) => ({ ...record(0, 0), port }));
+    expect(inSrvOrder(records, new VirtualRuntime())).to.have.members(records).but.not.deep.equal(records);
   });
 
   it('picks records in proportion to their weight, and those of weight 0 seldom', () => {

@@ -32,6 +32,12 @@ describe('readSeeds', () => {
     ]);
   });
 
+  it('reads the other lines if the first is a broken contact', () => {
+    const text = '{"id": "AAAA",}\n10.0.0.7:6742';
+    expect(read(text).seeds).to.deep.equal(['10.0.0.7:6742']);
+    expect(told(text)).to.deep.equal(['BAD_SEED: line 1: a contact that is not JSON']);
+  });
+
   it('takes an array, and the nodes of a snapshot', () => {
     const nodes = [{ id: 'AAAA', transport: { type: 'tcp', host: '10.0.0.7', port: 6742 } }];
     expect(read(JSON.stringify(['10.0.0.7:6742', 7], null, 2)).seeds).to.deep.equal(['10.0.0.7:6742']);

@@ -250,14 +250,16 @@ describe('multicast', () => {
     it('remembers at most 256 nodes', async () => {
       const a = join('a');
       await a.next();
-      const sockets = Array.from({ length: 20 }, () => createSocket('udp4'));
+      const sockets = Array.from({ length: 13 }, () => createSocket('udp4'));
       for (const [i, one] of sockets.entries()) {
         one.bind(0, '127.0.0.1');
         await once(one, 'listening');
         one.setMulticastInterface('127.0.0.1');
         for (let j = 0; j < 20; j++) one.send(packet(body(`${i} ${j}`)), port, GROUP);
+        // Waiting keeps the socket's buffer from overflowing.
+        const heard = Math.min(20 * (i + 1), 256);
+        await a.until((seeds) => seeds.length === heard);
       }
-      await a.until((seeds) => seeds.length === 64);
       for (const one of sockets) one.close();
     });
   });

@@ -103,9 +103,9 @@ describe('registry', () => {
     expect(reading.waiting).to.equal(0);
   });
 
-  it('yields at most 64', async () => {
+  it('yields all seeds of a long list', async () => {
     const many = Array.from({ length: 100 }, (_, i) => `tcp://10.0.0.1:${7000 + i}`);
-    expect(await read(await serve(json(many))).next()).to.have.length(64);
+    expect(await read(await serve(json(many))).next()).to.have.length(many.length);
   });
 
   it('sends the token of one file, and trusts the authority of another', async () => {
