@@ -58,12 +58,13 @@ export async function readKubeconfig(
 }
 
 async function readDefaultFiles(env: NodeJS.ProcessEnv): Promise<ConfigFile[]> {
+  const { KubeConfig } = await clientPackage();
   if (env.KUBECONFIG) return readFiles(env.KUBECONFIG.split(delimiter), { mayBeMissing: true });
   const path = join(env.HOME || homedir(), '.kube', 'config');
   if (existsSync(path)) return readFiles([path]);
   if (env.KUBERNETES_SERVICE_HOST) return [];
   // The package knows more places on Windows, and ends with kubectl's default server.
-  const config = new (await clientPackage()).KubeConfig();
+  const config = new KubeConfig();
   try {
     config.loadFromDefault();
   } catch (error) {
