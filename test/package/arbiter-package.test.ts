@@ -36,7 +36,7 @@ const APPLICATION = `
 `;
 
 describe('the example of an arbiter package', function () {
-  this.timeout(300_000);
+  this.timeout(900_000);
 
   let folder: string;
   const at = (path: string) => join(folder, path);

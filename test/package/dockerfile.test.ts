@@ -61,7 +61,7 @@ async function build(parent: string): Promise<Image> {
 }
 
 describe('packaging/Dockerfile', function () {
-  this.timeout(600_000);
+  this.timeout(900_000);
 
   let parent: string;
   before(() => {

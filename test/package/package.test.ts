@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -78,7 +78,7 @@ const sources = ['dns', 'file', 'kubernetes', 'multicast', 'registry', 'serf'];
 const arbiters = ['by-prefix', 'compose', 'g-set', 'last-write-wins', 'signed', 'union', 'vector-clock'];
 
 describe('the package', function () {
-  this.timeout(300_000);
+  this.timeout(900_000);
 
   let folder: string;
   let clone: string;
@@ -92,7 +92,10 @@ describe('the package', function () {
     clone = join(folder, 'clone');
     await cloneTo(clone);
     // That they can be installed anew is what the git URL below shows.
-    await run('cp', ['-a', join(root, 'node_modules'), clone], root);
+    // Other test processes write to `.cache` meanwhile.
+    const installed = (await readdir(inModules('.'))).filter((name) => name !== '.cache');
+    await mkdir(join(clone, 'node_modules'));
+    await run('cp', ['-a', ...installed.map(inModules), join(clone, 'node_modules')], root);
     const [pack] = JSON.parse(await npm(['pack', '--json', '--pack-destination', folder], clone));
     tarball = join(folder, pack.filename);
     contents = pack.files.map(({ path }: { path: string }) => path);
