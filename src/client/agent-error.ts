@@ -26,6 +26,10 @@ export function isTransient(error: unknown): boolean {
   return error instanceof DisgoverError && (error.fault === 'AGENT_NOT_RUNNING' || error.fault === 'TIMEOUT');
 }
 
+export function isSuperseded(error: unknown): boolean {
+  return error instanceof AgentError && error.fault === 'SUPERSEDED';
+}
+
 /** No contact has the name, but a service has. */
 export class NameOfService extends AgentError {}
 

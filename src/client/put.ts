@@ -2,8 +2,10 @@
 
 import type { ContactArgument } from '../base/contracts/contact.js';
 import type { DisgoverError } from '../base/errors.js';
+import { isSuperseded } from './agent-error.js';
 import type { CallOptions, Connection } from './connection.js';
 import type { Entry } from './entry.js';
+import { type FirstHandle, firstHandle, HANDLE, headersOf } from './first-handle.js';
 import { Deadline } from './timing.js';
 
 export type CheckStatus = 'passing' | 'warning' | 'critical';
@@ -98,26 +100,34 @@ export interface Registered {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-const HANDLE = 'x-disgover-handle';
-
-/** `headers`: those of the registration that this one repeats. @throws as `Connection.json`. */
+/**
+ * `given`: the headers of the registration that this put repeats, or `first` if it begins one.
+ * @throws as `Connection.json`.
+ */
 export async function put(
   connection: Connection,
   input: ContactArgument<unknown, string>,
   { check, checks, standby, signal, timeoutMs = connection.timeoutMs }: PutOptions,
-  headers: Registered['headers'] = {},
+  given: Registered['headers'] | 'first' = {},
 ): Promise<Registered> {
   const body = { ...input, ...(check && { check }), ...(checks && { checks }), ...(standby && { standby }) };
   const deadline = new Deadline(signal);
   deadline.set(timeoutMs, `no response from ${connection.address}`);
   const call = { signal: deadline.signal, timeoutMs };
+  let first: FirstHandle | undefined;
   try {
+    if (given === 'first') first = await firstHandle(connection, input, call);
     // An older agent would take `standby` for a field and move the name. It also lacks this route.
-    if (body.standby) await connection.json('live', call);
+    if (body.standby && first === undefined) await connection.json('live', call);
+    const headers = given === 'first' ? (first?.headers ?? {}) : given;
     const request = { ...call, method: 'POST', headers, body, field: 'id' } as const;
     const answer = await connection.exchange<Entry>('contacts', request);
-    const handle = answer.headers.get(HANDLE);
-    return { contact: answer.body, headers: handle === null ? {} : { [HANDLE]: handle } };
+    return { contact: answer.body, headers: headersOf(answer.headers.get(HANDLE)) };
+  } catch (error) {
+    if (first === undefined || !isSuperseded(error)) throw error;
+    // A later process has overtaken this one. That is the same as being replaced at once, which the next renewal reports.
+    const { ttl: _ttl, check: _check, checks: _checks, standby: _standby, ...fields } = input;
+    return { contact: { ...fields, id: first.id } as Entry, headers: first.headers };
   } finally {
     deadline.clear();
   }

@@ -2,7 +2,7 @@
 
 import type { ContactArgument } from '../base/contracts/contact.js';
 import { onAbort } from '../base/runtime/abort.js';
-import { AgentError, isTransient } from './agent-error.js';
+import { AgentError, isSuperseded, isTransient } from './agent-error.js';
 import type { Connection } from './connection.js';
 import type { Entry } from './entry.js';
 import { type Check, type PutOptions, put, type Registered } from './put.js';
@@ -55,7 +55,7 @@ export class Registration {
       connection,
       input,
       options,
-      await register(connection, input, asNewProcess(options)),
+      await register(connection, input, asNewProcess(options), 'first'),
     );
   }
 
@@ -154,7 +154,7 @@ function register(
   connection: Connection,
   input: ContactArgument<unknown, string>,
   { ttlMs = DEFAULT_TTL_MS, ...options }: RegisterOptions,
-  headers?: Registered['headers'],
+  headers: Registered['headers'] | 'first',
 ): Promise<Registered> {
   return put(connection, { ...input, ttl: Math.ceil(ttlMs / 1_000) }, options, headers);
 }
@@ -171,4 +171,3 @@ function asNewProcess(options: RegisterOptions): RegisterOptions {
 }
 
 const isGone = (error: unknown) => error instanceof AgentError && error.status === 404;
-const isSuperseded = (error: unknown) => error instanceof AgentError && error.fault === 'SUPERSEDED';

@@ -69,6 +69,36 @@ describe('a registration of AgentClient', () => {
     await allFind('new');
   });
 
+  for (const [place, next] of [
+    ['the same agent', () => first],
+    ['another agent', () => second],
+  ] as const)
+    it(`at ${place} is not replaced by a failed attempt that arrives after all`, async () => {
+      let deliver = (): Promise<Response> => expect.fail();
+      const stalled = firstThrough(async (url, init) => {
+        if (init.method !== 'POST') return fetch(url, init);
+        deliver = () => fetch(url, init);
+        throw new TypeError('fetch failed');
+      });
+      await expectCode(stalled.register({ name, data: 'late' }), 'ERR_AGENT_NOT_RUNNING');
+      const retry = await next().register({ name, data: 'retry' });
+      await until(() => agents[0].cluster.get({ name }) !== undefined);
+      expect((await deliver()).status).to.equal(409);
+      await retry.release();
+      await allFind(undefined);
+    });
+
+  it('resolves, and then ends with ERR_SUPERSEDED, if a later put overtakes its first one', async () => {
+    const slow = firstThrough(async (url, init) => {
+      if (url.pathname === '/v1/contacts') await first.put({ name, data: 'new' });
+      return fetch(url, init);
+    });
+    const old = await slow.register({ name, data: 'old' }, often);
+    expect(old.contact).to.include({ name, data: 'old' });
+    await expectCode(old.ended, 'ERR_SUPERSEDED');
+    await allFind('new');
+  });
+
   it('says whether its release has reached the agent', async () => {
     const [early, late] = [await second.register({ name }), await second.register({ name: 'other' })];
     await early.release();
@@ -100,6 +130,8 @@ describe('a registration of AgentClient', () => {
   });
 
   context('at an agent of an earlier release', () => {
+    // This process has never had a handle for it.
+    const name = 'legacy';
     let sent: string[];
     let client: AgentClient;
 
@@ -107,21 +139,21 @@ describe('a registration of AgentClient', () => {
       sent = [];
       client = firstThrough(async (url, init) => {
         sent.push([init.method, url.search, ...Object.keys(init.headers)].filter(Boolean).join(' '));
-        const response = await fetch(url.href.replace('/v1/live', '/v1/unknown'), init);
+        const response = await fetch(url.href.replace(/(?:live|handle)$/, 'unknown'), init);
         return new Response(response.body, { status: response.status });
       });
     });
 
     it('sends no new header and no new parameter', async () => {
       const registration = await client.register({ name }, often);
-      await until(() => sent.length > 1);
+      await until(() => sent.length > 2);
       await registration.release();
-      expect([...new Set(sent)]).to.deep.equal(['POST content-type', 'POST', 'DELETE']);
+      expect([...new Set(sent)]).to.deep.equal(['GET', 'POST content-type', 'POST', 'DELETE']);
     });
 
     it('does not register a standby, which would move the name', async () => {
       await expectCode(client.register({ name }, { standby: true }), 'ERR_VERSION_MISMATCH');
-      expect(sent).to.deep.equal(['GET']);
+      expect(sent).to.deep.equal(['GET', 'GET']);
     });
   });
 });

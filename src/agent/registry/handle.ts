@@ -1,5 +1,6 @@
-// A handle is a token that a put returns. A client sends it with later writes, so that they act only on that
-// registration. It has enough fields to detect, even after the record is gone, that another has replaced it.
+// A handle is a token that a client sends with its writes, so that they act only on its own registration. It has enough
+// fields to detect, even after the record is gone, that a later registration has replaced it. Records are compared by
+// `handle`, which never changes. The rows of other agents lack that number, and are compared by `stamp`.
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import type { Terms } from './record.js';
@@ -10,17 +11,10 @@ export function writeHandle({ handle, stamp, isStandby }: Handle): string {
   return `${handle.toString(36)}.${stamp.toString(36)}${isStandby ? '.s' : ''}`;
 }
 
-/**
- * Whether the record is an earlier registration than that of the handle. It may come from a restored backup, or from a
- * replaced process that has registered again while its successor's record was gone.
- */
-export function precedes(record: Handle, held: Handle): boolean {
-  // A client keeps its `handle` when it registers again, so that number orders the clients. A standby replaces no primary.
-  if (record.handle < held.handle && (record.isStandby || !held.isStandby)) return true;
-  // A put that repeats a contact gets a new handle, and may keep the stamp.
-  const lastPut = ({ handle, stamp }: Handle) => Math.max(handle, stamp);
-  return record.handle !== held.handle && lastPut(record) < lastPut(held);
-}
+/** The handle for a first put. It has a place (see stamps.ts), but no stamp yet. */
+export const firstHandle = (place: number): Handle => ({ handle: place, stamp: 0 });
+
+export const isFirst = (held: Handle | undefined): boolean => held?.stamp === 0;
 
 /** @throws DisgoverError `ERR_BAD_REQUEST`. */
 export function readHandle(text: string): Handle {

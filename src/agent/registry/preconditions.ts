@@ -1,11 +1,16 @@
 // What must hold before a write of a client: its rights, handle and conditions, and the admission.
 
+import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
-import { type Contact, type ContactId, DisgoverError } from '../../index.js';
-import { precedes, readHandle } from './handle.js';
+import { type Contact, type ContactId, type ContactInput, DisgoverError } from '../../index.js';
+import { type Handle, isFirst, readHandle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
-import type { Rivals } from './rivals.js';
+import { type Rivals, repeats } from './rivals.js';
+import type { Stamps } from './stamps.js';
+
+/** Each put with a handle raises the stamp by one, whether or not its client gets the response. */
+const MAX_LOST_PUTS = 8;
 
 /** If one of the functions throws, the call ends with this error and has changed nothing. */
 export interface WriteOptions {
@@ -13,11 +18,20 @@ export interface WriteOptions {
   readonly expect?: ((current: Contact | undefined) => void) | undefined;
   /** Called with each contact that the write could change or end, also those of stopped agents. */
   readonly authorize?: ((contact: Contact) => void) | undefined;
-  /** From an earlier put: the call acts only on that registration. @throws DisgoverError `ERR_SUPERSEDED`. */
+  /** The call acts only on the registration with this handle. @throws DisgoverError `ERR_SUPERSEDED`. */
   readonly handle?: string | undefined;
 }
 
+interface Put {
+  readonly contact: ContactInput;
+  readonly isStandby: boolean | undefined;
+}
+
+export const superseded = (host: string): DisgoverError =>
+  new DisgoverError('SUPERSEDED', `${host} has another registration in its place`);
+
 export interface PreconditionsDeps {
+  readonly stamps: Stamps;
   readonly records: Records;
   readonly rivals: Rivals;
   /** Why the agent is not admitted, if it is not. Only writes of clients call it. */
@@ -39,23 +53,50 @@ export class Preconditions {
   check(
     id: ContactId,
     { expect, authorize, handle }: WriteOptions,
-    isTakeOver = false,
+    put?: Put,
   ): RegistrationRecord | undefined {
     const { records, rivals } = this.#deps;
     const stored = records.get(id);
     const living = stored && !rivals.isDeleted(stored) ? stored : undefined;
     if (authorize !== undefined)
       for (const { contact } of [living ?? [], rivals.all(id)].flat()) authorize(contact.contact);
-    const held = handle === undefined ? undefined : readHandle(handle);
-    const record = living && held && precedes(living, held) ? undefined : living;
-    if (held !== undefined && held.handle !== record?.handle) {
-      const successor = rivals.successorOf(id, held);
-      const place = record ? 'this agent' : successor && rivals.hostOf(successor);
-      if (place) throw new DisgoverError('SUPERSEDED', `${place} has another registration in its place`);
-    }
+    const record = handle === undefined ? living : this.#recordOf(id, readHandle(handle), living, put);
+    const isTakeOver = put !== undefined && !put.isStandby;
     const isOwn = record && !isTakeOver && (record.isStandby || isFailing(records.healthOf(record)));
     expect?.(isOwn ? record.contact.contact : rivals.current(id, record)?.contact);
     return record;
+  }
+
+  /** The record on which a write with this handle acts. @throws DisgoverError `ERR_SUPERSEDED`. */
+  #recordOf(
+    id: ContactId,
+    held: Handle,
+    record: RegistrationRecord | undefined,
+    put: Put | undefined,
+  ): RegistrationRecord | undefined {
+    const { rivals } = this.#deps;
+    if (held.handle === record?.handle) return record;
+    if (record !== undefined && !this.#replacesRecord(held, record)) throw superseded('this agent');
+    const rows = held.isStandby || (isFirst(held) && put?.isStandby) ? [] : rivals.primariesOf(id);
+    const successor = rows.find((row) => !this.#replacesRow(held, row, put));
+    if (successor !== undefined) throw superseded(rivals.hostOf(successor));
+    // A first put changes its predecessor's record, as a put without a handle does.
+    return put !== undefined && isFirst(held) ? record : undefined;
+  }
+
+  /** An earlier record may come from a backup, or from a replaced process that has registered again. */
+  #replacesRecord(held: Handle, record: RegistrationRecord): boolean {
+    if (isFirst(held)) return held.handle > record.handle;
+    return this.#deps.stamps.follows(held.handle, record.handle) && (record.isStandby || !held.isStandby);
+  }
+
+  /** The row of a program has no stamp. Only a first put replaces it. */
+  #replacesRow(held: Handle, row: Listing, put: Put | undefined): boolean {
+    if (row.state === undefined) return isFirst(held);
+    const ahead = row.state.stamp - (isFirst(held) ? held.handle : held.stamp);
+    if (ahead < 0) return isFirst(held) || this.#deps.stamps.follows(held.stamp, row.state.stamp);
+    // The row may be the client's own, at another agent or under an earlier key. It is ahead if responses were lost.
+    return ahead === 0 || (ahead <= MAX_LOST_PUTS && (put === undefined || repeats(put.contact, row)));
   }
 
   /** A write on an outdated list would end the registrations of others much later, at the next admission. */

@@ -3,6 +3,7 @@
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Health } from '../../cluster/directory/row-state.js';
+import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import {
   type Contact,
@@ -25,14 +26,15 @@ import {
   nextVersion,
   withoutCopiedVersion,
 } from './contact-versions.js';
-import { readHandle, writeHandle } from './handle.js';
+import { type Handle, isFirst, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
-import type { Preconditions, WriteOptions } from './preconditions.js';
+import { type Preconditions, superseded, type WriteOptions } from './preconditions.js';
 import type { CheckPolicy } from './probes/policy.js';
 import type { Prober } from './probes/prober.js';
 import { type CheckChange, checksWithout, keptState, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { HOST_MS, isLiving, type Rivals } from './rivals.js';
+import type { Stamps } from './stamps.js';
 import type { WriteOrder } from './write-order.js';
 
 export interface PutOptions extends WriteOptions {
@@ -93,6 +95,7 @@ export interface PutsDeps {
   readonly records: Records;
   readonly order: WriteOrder;
   readonly rivals: Rivals;
+  readonly stamps: Stamps;
   readonly preconditions: Preconditions;
   /** Whether the holders have yet to respond to the last put of the id. */
   readonly isAnnouncing: (id: ContactId) => boolean;
@@ -230,16 +233,20 @@ export class Puts {
     foundSet: Contact | undefined,
   ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
+    const { stamps } = this.#deps;
     const { ttl, standby, isHeartbeat = true, isDeclared } = options;
-    const before = this.#preconditions.check(id, options, !standby);
-    const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
+    const before = this.#preconditions.check(id, options, { contact: given, isStandby: standby });
+    const held = options.handle === undefined ? undefined : readHandle(options.handle);
+    const isKnownClient = held !== undefined && !isFirst(held);
+    const isReturning = isKnownClient && before === undefined;
+    const notReady = isReturning && options.whyNotReady?.();
     if (notReady) throw notReady;
     const replaced = isDeclared ? before?.declaredChecks : undefined;
     const others = options.keepsOtherChecks || replaced ? othersOf(before, checked, replaced) : undefined;
     const isStandby = standby || undefined;
     const isNew = this.#rivals.current(id, before) === undefined;
     const digest = digestOf(given);
-    if (isStandby && before && !before.isStandby && before.digest !== digest && options.handle === undefined)
+    if (isStandby && before && !before.isStandby && before.digest !== digest && !isKnownClient)
       throw new DisgoverError('REVISION_CONFLICT', 'this agent has the primary: give the standby to another');
     // Clients repeat a registration to renew it. A new version each time would cause traffic to all members.
     const isRepeated =
@@ -249,17 +256,23 @@ export class Puts {
     const contact = before && isRepeated ? before.contact : this.#versionOf(given, incumbent, foundSet);
     if (before === undefined) this.#rivals.checkOwner(contact);
     const ended = isStandby ? [] : this.#rivals.of(contact);
-    for (const rival of ended) this.#checkWins(contact, rival);
+    const winner = ended.find((rival) => !this.#wins(contact, rival));
+    if (winner && isReturning && !held.isStandby) throw superseded(this.#rivals.hostOf(winner));
+    if (winner) throw conflictWith(winner.contact.contact);
     const tombstones = this.#rivals.tombstonesFor(ended, before !== undefined);
     if (tombstones.length > 0 || (ended.length > 0 && (!before || before.isStandby)))
       this.#preconditions.checkAdmitted();
-    const next = this.#records.nextStamp(id);
+    // A standby has no place among the primaries. It gets one when it is promoted.
+    const keepsPlace = held !== undefined && !held.isStandby && !isStandby;
+    const next = keepsPlace ? this.#stampAt(id, held, tombstones) : stamps.newPlace(id);
     const same = before?.contact === contact ? before : undefined;
     // A renewal keeps its stamp and is not gossiped. Other puts need a stamp above the tombstones in flight.
-    const isRenewal = isHeartbeat && (ttl !== undefined || checked.checks.some((check) => check.ttl));
+    const isRenewal =
+      isHeartbeat && !isFirst(held) && (ttl !== undefined || checked.checks.some((check) => check.ttl));
     const isSame = same && isRenewal && same.isStandby === isStandby && tombstones.length === 0;
     const stamp = isSame ? same.stamp : next;
-    const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
+    const handle = held === undefined ? next : stamps.capped(id, held.handle);
+    stamps.see(id, handle);
     const filled = same?.filled ?? filledFields(given, contact);
     const isOfConsul = hasConsulId(given, this.#deps.rows.host.contact.id) || undefined;
     const declared = declaredTerms(isDeclared, before, { ...checked, others });
@@ -285,6 +298,13 @@ export class Puts {
       ended,
       ...(ttl !== undefined && leaseOf(record)),
     };
+  }
+
+  /** The client keeps its place, so its stamp rises as little as it must. */
+  #stampAt(id: ContactId, held: Handle, tombstones: readonly Tombstone[]): number {
+    const { stamps } = this.#deps;
+    const own = stamps.capped(id, isFirst(held) ? held.handle : held.stamp + 1);
+    return stamps.lowestFree(id, Math.max(own, (this.#records.get(id)?.stamp ?? 0) + 1), tombstones);
   }
 
   /** Probes the new checks that have no initial status. Each result counts as soon as it is known. */
@@ -324,14 +344,13 @@ export class Puts {
     throw conflictWith(kept.contact);
   }
 
-  #checkWins(contact: EncodedContact, rival: Listing): void {
+  #wins(contact: EncodedContact, rival: Listing): boolean {
     if (!this.#rivals.decide(rival.contact, contact).equals(rival.contact) || rival.contact.equals(contact))
-      return;
+      return true;
     // A stopped host loses its name to any put, unless the client has sent back an outdated version.
-    if (!isLiving(rival) && !this.#winsAsNewVersion(contact, rival)) return;
+    if (!isLiving(rival) && !this.#winsAsNewVersion(contact, rival)) return true;
     // An arbiter without versions may decide by the address alone, which must not stop a move.
-    if (rival.state === undefined || etagOf(contact.contact) !== etagOf(rival.contact.contact))
-      throw conflictWith(rival.contact.contact);
+    return rival.state !== undefined && etagOf(contact.contact) === etagOf(rival.contact.contact);
   }
 
   #winsAsNewVersion({ contact: { id, data } }: EncodedContact, rival: Listing): boolean {

@@ -3,18 +3,19 @@
 
 import type { RegistrationChange } from '../../base/contracts/extension.js';
 import { sleep } from '../../base/runtime/sleep.js';
-import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
+import type { Store } from '../store/store.js';
 import { versionAfter } from './contact-versions.js';
 import type { RecordEvent, RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { isMarked } from './repetitions.js';
 import { takeBack } from './restore.js';
-import { HOST_MS, type Rivals } from './rivals.js';
+import type { Rivals } from './rivals.js';
+import type { Stamps } from './stamps.js';
 
 /** The time in which a new row normally reaches all members. */
 const GOSSIP_MS = 1_000;
@@ -24,6 +25,8 @@ export interface ReconcilerDeps {
   readonly rows: AgentRows;
   readonly records: Records;
   readonly rivals: Rivals;
+  readonly stamps: Stamps;
+  readonly store: Pick<Store, 'onRecovered'>;
 }
 
 export class Reconciler {
@@ -32,6 +35,8 @@ export class Reconciler {
   readonly #announcing = new Set<EncodedContact>();
   // Versions whose rival in the DHT is being examined. Bounded by the records.
   readonly #contested = new Set<EncodedContact>();
+  // Ids whose next version could not be stored. Bounded by the records.
+  readonly #unrevised = new Set<ContactId>();
   readonly #stopped = new AbortController();
   #isPublishing = false;
   #isReviewDue = false;
@@ -39,6 +44,10 @@ export class Reconciler {
   constructor(deps: ReconcilerDeps) {
     this.#deps = deps;
     deps.rows.host.registrations.onChange((change) => this.#onRegistration(change));
+    deps.store.onRecovered(() => {
+      for (const id of this.#unrevised) this.review(id);
+      this.#unrevised.clear();
+    });
     deps.node.on('displaced', ({ own, standing }) => {
       const record = deps.records.get(own.id);
       if (record && !this.#announcing.has(record.contact))
@@ -79,7 +88,7 @@ export class Reconciler {
 
   /** The rows or tombstones of an id have changed. */
   review(id: ContactId): void {
-    const { records, rivals, rows } = this.#deps;
+    const { records, rivals, rows, stamps } = this.#deps;
     records.later(id, async () => {
       const record = records.get(id);
       if (record === undefined) return;
@@ -91,13 +100,11 @@ export class Reconciler {
       }
       const winner = rivals.winnerOver(record);
       if (winner === undefined) return this.onPublished(id, 'superseded');
-      // A put also takes over a name that was registered just before it, whose row was still in flight.
-      const isRecent = Math.abs(wallClock(rows.host.runtime) - record.stamp / 1_000) < HOST_MS;
+      // The row of a program has no stamp. It is earlier if the holders had it before the put.
       const isEarlier = winner.state
-        ? winner.state.stamp < record.stamp
+        ? stamps.follows(record.stamp, winner.state.stamp)
         : this.#announcing.has(record.contact) && !rows.host.versions.isOvertaken(id);
-      const takesOver = (isRecent && isEarlier) || rivals.isOnlyRenewed(winner, record);
-      await this.#resolveConflict(record, winner.contact, takesOver);
+      await this.#resolveConflict(record, winner.contact, isEarlier);
     });
   }
 
@@ -146,7 +153,11 @@ export class Reconciler {
     const drop = () => records.drop(record, `has lost to the registration at ${addressOf(rival.contact)}`);
     const contact = isEarlier ? versionAfter(rows.host, record, rival.contact) : undefined;
     if (contact === undefined || !rivals.decide(rival, contact).equals(contact)) return drop();
-    await records.apply(id, { type: 'revised', contact }).catch(drop);
+    await records.apply(id, { type: 'revised', contact }).catch(async () => {
+      // A listed rival can be met again when the disk works.
+      if (rivals.winnerOver(record)) this.#unrevised.add(id);
+      else await drop();
+    });
   }
 
   /** The holders prefer another contact, or a withdrawal. `isEarlier`: they had it before the put. */

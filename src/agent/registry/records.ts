@@ -1,9 +1,7 @@
 // The records of this agent. Each event goes through `transition`; its result is stored, then published.
 
 import { nameOf } from '../../base/id/name.js';
-import { limits } from '../../base/limits.js';
 import { Queues } from '../../base/runtime/queues.js';
-import { randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { Health } from '../../cluster/directory/row-state.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
@@ -26,6 +24,7 @@ import {
   transition,
 } from './record.js';
 import { unmarked } from './repetitions.js';
+import type { Stamps } from './stamps.js';
 import { Timers } from './timers.js';
 
 export interface RecordsDeps {
@@ -36,6 +35,7 @@ export interface RecordsDeps {
   /** As `AgentOptions.graceMs`. */
   readonly graceMs: number;
   readonly prober: Prober;
+  readonly stamps: Stamps;
   /** The record of an id has another row now, or has ended. */
   readonly onPublished: (id: ContactId, cause: RecordEvent['type']) => void;
 }
@@ -56,9 +56,6 @@ export class Records {
   // Ids whose record or tombstones may differ on the disk. Bounded by these, and by the writes that failed.
   readonly #unsaved = new Set<ContactId>();
   readonly #unsavedTombstones = new Set<ContactId>();
-  /** Gives different stamps to agents that write in the same millisecond. */
-  readonly #stampOffset: number;
-  #lastStamp: number;
   /** When the first probe of the last restored record is due. */
   #firstProbeAt = Number.NEGATIVE_INFINITY;
   #lastSave: Promise<void> | undefined;
@@ -67,8 +64,6 @@ export class Records {
   constructor(deps: RecordsDeps) {
     const { runtime, prober, store } = deps;
     this.#deps = deps;
-    this.#lastStamp = store.lastStamp();
-    this.#stampOffset = Math.floor(1_000 * randomFraction(runtime));
     this.#timers = new Timers({
       runtime,
       prober,
@@ -114,23 +109,6 @@ export class Records {
   /** Whether the disk may have another record of the id. */
   isUnsaved(id: ContactId): boolean {
     return this.#unsaved.has(id);
-  }
-
-  /**
-   * The stamp of the next write (see `RowState.stamp`): microseconds since the Unix epoch, raised above this
-   * agent's and the id's known stamps.
-   */
-  nextStamp(id: ContactId): number {
-    const { runtime, rows } = this.#deps;
-    let stamp = 1_000 * Math.floor(wallClock(runtime));
-    for (const known of [
-      ...rows.directory.listings(id).map(({ state }) => state),
-      ...rows.rules.tombstones.of(id),
-    ])
-      if (known !== undefined && known.stamp < limits.rememberedNumber)
-        stamp = Math.max(stamp, known.stamp + 1);
-    this.#lastStamp = Math.max(this.#lastStamp + 1, stamp + this.#stampOffset);
-    return this.#lastStamp;
   }
 
   /** Queues a task of the id. Only tasks may call `apply`. @throws DisgoverError `ERR_SHUTTING_DOWN`. */
@@ -195,7 +173,7 @@ export class Records {
     tombstones: readonly Tombstone[] = [],
   ): Promise<void> {
     const { id } = record.contact;
-    this.#lastStamp = Math.max(this.#lastStamp, record.stamp);
+    this.#deps.stamps.see(id, Math.max(record.stamp, record.handle));
     const { rows, graceMs, runtime } = this.#deps;
     const isInGrace = rows.isInGrace() && !record.maintenance && !this.agentMaintenance;
     // The countdown of the other members holds even if the clock has jumped.
@@ -268,6 +246,8 @@ export class Records {
   #publish(id: ContactId, next: Transition, cause: RecordEvent['type']): void {
     const { record } = next;
     const before = this.get(id);
+    // A tombstone for the ended record may still arrive, and must not cover the next one.
+    if (before && !record) this.#deps.stamps.see(id, before.stamp);
     if (record === undefined) this.#records.delete(id);
     else this.#records.set(id, record);
     if (!this.#isClosed) this.#timers.apply(id, next);

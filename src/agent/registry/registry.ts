@@ -23,6 +23,7 @@ import type { Check } from './check.js';
 import { meansOnlyTtlCheck } from './check-ids.js';
 import type { Report } from './check-state.js';
 import { Deletes } from './deletes.js';
+import { firstHandle, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
 import { Preconditions, type WriteOptions } from './preconditions.js';
 import type { Probe } from './probe.js';
@@ -34,6 +35,7 @@ import { checksWithout, type RecordEvent, type RegistrationRecord, stateOf } fro
 import { Records } from './records.js';
 import { restore } from './restore.js';
 import { isLiving, Rivals } from './rivals.js';
+import { Stamps } from './stamps.js';
 import { StoredTombstones } from './stored-tombstones.js';
 import { WriteOrder } from './write-order.js';
 
@@ -62,6 +64,7 @@ export class Registry implements RowListener {
   readonly #records: Records;
   readonly #order: WriteOrder;
   readonly #rivals: Rivals;
+  readonly #stamps: Stamps;
   readonly #preconditions: Preconditions;
   readonly #puts: Puts;
   readonly #deletes: Deletes;
@@ -75,13 +78,16 @@ export class Registry implements RowListener {
     this.#rivals = new Rivals(deps.rows, deps.store.nodeIds());
     const policy = new CheckPolicy({ runtime: deps.runtime, networks: deps.checkNetworks ?? [] });
     const prober = new Prober({ ...deps, policy });
+    const stamps = new Stamps(deps);
+    this.#stamps = stamps;
     this.#records = new Records({
       ...deps,
+      stamps,
       prober,
       onPublished: (id, cause) => this.#reconciler.onPublished(id, cause),
     });
     this.#order = new WriteOrder({ ...deps, records: this.#records });
-    const shared = { ...deps, records: this.#records, order: this.#order, rivals: this.#rivals };
+    const shared = { ...deps, stamps, records: this.#records, order: this.#order, rivals: this.#rivals };
     const preconditions = new Preconditions(shared);
     this.#preconditions = preconditions;
     const find = this.find.bind(this);
@@ -98,7 +104,13 @@ export class Registry implements RowListener {
     this.#storedTombstones.settle();
     this.#maintenance.restore();
     const { host } = this.#deps.rows;
-    return restore({ ...this.#deps, host, records: this.#records, rivals: this.#rivals });
+    return restore({
+      ...this.#deps,
+      host,
+      records: this.#records,
+      rivals: this.#rivals,
+      stamps: this.#stamps,
+    });
   }
 
   /** Number of entities that are registered through this agent. */
@@ -173,7 +185,7 @@ export class Registry implements RowListener {
       .filter(({ status, state }) => state && ['failing', 'hidden'].includes(status));
   }
 
-  /** When a listed id was last registered, in Unix milliseconds. For library hosts, their start time. */
+  /** When the listed registration of an id began, in Unix milliseconds. For library hosts, their start time. */
   registeredAt(id: ContactId): number {
     const { directory, members } = this.#deps.rows;
     const times = directory.listings(id).map(({ origin, state, status }) => {
@@ -196,6 +208,15 @@ export class Registry implements RowListener {
    */
   put(contact: ContactInput, options: PutOptions = {}): Promise<Registered> {
     return this.#puts.put(contact, options);
+  }
+
+  /**
+   * The handle for a first put. However late that put arrives, it replaces no later registration.
+   * @param earlier A handle that the new one must follow. @throws DisgoverError `ERR_BAD_REQUEST`.
+   */
+  firstHandle(id: ContactId, earlier?: string): string {
+    if (earlier !== undefined) this.#stamps.see(id, this.#stamps.capped(id, readHandle(earlier).handle));
+    return writeHandle(firstHandle(this.#stamps.newPlace(id)));
   }
 
   /** Adds a check, or replaces the one of its id. Resolves to false if the entity is not registered here. */
@@ -289,6 +310,7 @@ export class Registry implements RowListener {
 
   onListings(id: ContactId, listings: readonly Listing[]): void {
     if (listings.some(({ status }) => status !== 'hidden')) this.#storedTombstones.load(id);
+    for (const { state } of listings) if (state !== undefined) this.#stamps.see(id, state.stamp);
     const record = this.#records.get(id);
     const isAlone =
       listings.length === 1 && listings[0]?.contact === record?.contact && listings[0]?.status !== 'deleted';

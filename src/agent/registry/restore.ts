@@ -15,6 +15,7 @@ import { awaitsProbe, type RegistrationRecord, type Terms } from './record.js';
 import type { Records } from './records.js';
 import type { Rivals } from './rivals.js';
 import { type SingleCheck, withCheckList } from './single-check.js';
+import type { Stamps } from './stamps.js';
 
 const DELETED = 'was deleted or moved at another agent, or under another key of this one';
 const LOST = 'has lost to the registration of another host';
@@ -27,6 +28,7 @@ export interface RestoreDeps {
   readonly rows: Pick<AgentRows, 'own' | 'rules'>;
   readonly records: Records;
   readonly rivals: Rivals;
+  readonly stamps: Stamps;
   readonly store: Store;
   readonly log: Logger;
 }
@@ -77,7 +79,7 @@ export async function restore(deps: RestoreDeps): Promise<void> {
 
 /** Restores the stored version at the present address. A new address alone is not stored. */
 async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFields: boolean): Promise<void> {
-  const { host, records, rivals } = deps;
+  const { host, records, rivals, stamps } = deps;
   const isSigned = deps.rows.rules.isSigned(stored.contact.id);
   const contact = EncodedContact.from(
     isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
@@ -86,12 +88,15 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
   if (stored.contact.service !== undefined) contact.pinParsed();
   // Schema 2 did not mark the services of Consul.
   const mark = !stored.isOfConsul && hasConsulId(stored.contact, host.contact.id) && { isOfConsul: true };
-  const record = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
+  const kept = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
+  const isDeleted = rivals.isDeleted(kept);
+  const record = isDeleted ? kept : withTrustedStamp(deps, kept);
   const winner = rivals.winnerOver(record);
-  const isDeleted = rivals.isDeleted(record);
+  // If the winner is earlier, the reconciler gives the restored record the next version.
+  const hasLost = winner !== undefined && !(winner.state && stamps.follows(record.stamp, winner.state.stamp));
   if (isDeleted && rivals.isRepeated(record)) await takeBack(deps, record);
   else if (isDeleted) records.dropStored(record, DELETED);
-  else if (winner !== undefined && !rivals.isOnlyRenewed(winner, record)) records.dropStored(record, LOST);
+  else if (hasLost) records.dropStored(record, LOST);
   else if (!isSigned) await records.restore(record, hasNewFields || mark !== false);
   else {
     // The last process has signed a withdrawal, or may have. The new version has to follow that.
@@ -104,9 +109,17 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
     host.versions.retract(contact);
 }
 
+/** A record that was written while the clock was far ahead goes behind a rival that has not seen it. */
+function withTrustedStamp({ rivals, stamps }: RestoreDeps, record: RegistrationRecord): RegistrationRecord {
+  for (const { state } of rivals.of(record.contact))
+    if (state && state.stamp < record.stamp && !stamps.follows(record.stamp, state.stamp))
+      return { ...record, stamp: state.stamp - 1 };
+  return record;
+}
+
 /** Restores a record from a backup, and replaces its repetition under a later key (see repetitions.ts). */
 export async function takeBack(
-  { host, records, rivals }: Pick<RestoreDeps, 'host' | 'records' | 'rivals'>,
+  { host, records, rivals, stamps }: Pick<RestoreDeps, 'host' | 'records' | 'rivals' | 'stamps'>,
   record: RegistrationRecord,
 ): Promise<void> {
   const { id } = record.contact;
@@ -118,7 +131,9 @@ export async function takeBack(
     host.versions.latest(id) ?? (later[0] ?? record).contact.contact,
   );
   const maintenance = rivals.maintenanceOf(contact.contact, later) ?? record.maintenance;
-  await records.restore({ ...record, contact, maintenance, stamp: records.nextStamp(id) }, true, tombstones);
+  const last = Math.max(record.stamp, ...tombstones.map(({ stamp }) => stamp));
+  const stamp = stamps.lowestFree(id, last + 1, tombstones);
+  await records.restore({ ...record, contact, maintenance, stamp }, true, tombstones);
 }
 
 /** Restores a Consul service that was stored under an earlier key of the agent. */
@@ -153,9 +168,9 @@ function restoreLegacy(deps: RestoreDeps, stored: LegacyRecord): Promise<void> |
 }
 
 /** The terms of a new registration. */
-function termsOf({ host, records }: RestoreDeps, given: Given): Terms {
+function termsOf({ host, stamps }: RestoreDeps, given: Given): Terms {
   const contact = nextVersion(host, given);
-  const stamp = records.nextStamp(given.id);
+  const stamp = stamps.newPlace(given.id);
   return {
     contact,
     stamp,

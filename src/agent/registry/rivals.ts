@@ -20,7 +20,6 @@ import type { Member } from '../../cluster/members/member-list.js';
 import { hasEnded } from '../../cluster/members/state.js';
 import { type ContactId, type ContactInput, DisgoverError } from '../../index.js';
 import { consulId, REPORTED_FAILURE } from './consul-id.js';
-import type { Handle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
 import { isMarked, markOf } from './repetitions.js';
 
@@ -31,7 +30,7 @@ const MAX_SHARED = 10_000;
 
 export const isLiving = ({ status }: Listing) => status !== 'hidden';
 
-function repeats({ service, data }: ContactInput, { contact: { contact } }: Listing): boolean {
+export function repeats({ service, data }: ContactInput, { contact: { contact } }: Listing): boolean {
   return service === contact.service && canonicalJson(data ?? null) === canonicalJson(contact.data ?? null);
 }
 
@@ -146,18 +145,10 @@ export class Rivals {
     });
   }
 
-  /** Whether the winner is an earlier put that has only been signed again, as each start of its agent does. */
-  isOnlyRenewed({ state, contact }: Listing, { stamp }: RegistrationRecord): boolean {
-    return this.#rows.rules.isSigned(contact.id) && state !== undefined && state.stamp < stamp;
-  }
-
-  /** The row that has taken the place of a registration whose record has gone. */
-  successorOf(id: ContactId, { stamp, isStandby }: Handle): Listing | undefined {
-    if (isStandby || this.#shared.has(id)) return undefined;
-    return this.all(id).find((other) => {
-      if (other.state?.isStandby || other.state?.stamp === stamp || this.isPart(other.contact)) return false;
-      return isLiving(other) || (other.state?.stamp ?? 0) > stamp;
-    });
+  /** As `of`, for a registration whose record has gone. */
+  primariesOf(id: ContactId): readonly Listing[] {
+    if (this.#shared.has(id)) return [];
+    return this.all(id).filter(({ state, contact }) => !state?.isStandby && !this.isPart(contact));
   }
 
   /**

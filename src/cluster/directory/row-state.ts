@@ -13,8 +13,8 @@ export interface Health {
 
 export interface RowState {
   /**
-   * A timestamp that orders the writes of an id. It rises with each put that creates, changes or moves the
-   * registration. A tombstone deletes the writes up to a stamp.
+   * A timestamp that orders the registrations of an id by when they began. It rises with each put that creates, changes
+   * or moves the registration, but only a little if the same process makes it. A tombstone deletes the writes up to a stamp.
    */
   readonly stamp: number;
   /** Absent while the entry passes. */

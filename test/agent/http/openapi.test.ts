@@ -20,6 +20,8 @@ const samples: readonly [request: string, body?: object][] = [
   [`POST /v1/contacts/${printer}/renew`],
   ['PUT /v1/names/plotter', entity],
   ['POST /v1/names/plotter/renew'],
+  [`GET /v1/contacts/${printer}/handle`],
+  ['GET /v1/names/plotter/handle'],
   ['POST /v1/names/plotter/report', { status: 'warning' }],
   ['GET /v1/names/plotter/checks'],
   [`POST /v1/contacts/${printer}/report`, { status: 'passing' }],

@@ -13,6 +13,20 @@ describe('a token for one service', () => {
     (token: string) => async (agent: { readonly http: string }, request: string, body?: object) =>
       (await ask(agent, request, body, { 'X-Consul-Token': token })).status;
 
+  it('fetches a first handle without the scope to read, while a reader gets none', () => {
+    const reader = { token: all, scopes: ['read'] } as const;
+    return withAgents(
+      1,
+      { http: { host: '127.0.0.1', port: 0, tokens: [reader, tokens[1]] } },
+      async ([agent]) => {
+        expect(await statusOf(web)(agent, 'GET /v1/names/web/handle')).to.equal(200);
+        for (const path of ['web', 'web?/handle', 'handle'])
+          expect(await statusOf(web)(agent, `GET /v1/names/${path}`)).to.equal(403);
+        expect(await statusOf(reader.token)(agent, 'GET /v1/names/web/handle')).to.equal(403);
+      },
+    );
+  });
+
   it('registers servers of this service, and cannot take an address from another service', () =>
     withAgents(1, { http: { host: '127.0.0.1', port: 0, tokens } }, async ([agent]) => {
       const register = (token: string, app_name: string, address: string, last_update: number) =>

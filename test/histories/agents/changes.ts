@@ -174,7 +174,7 @@ export const changes = {
 
   clock(scene, choose) {
     const machine = choose(scene.world.machines);
-    machine.clockMs += choose([-3_600_001, -60_001, 60_000, 3_600_000]);
+    scene.clocks.step(machine, choose([-3_600_001, -60_001, 60_000, 3_600_000]));
     scene.note(machine, `the clock is off by ${machine.clockMs} ms`);
   },
 

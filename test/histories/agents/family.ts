@@ -22,6 +22,7 @@ const MAX_QUIET_FRAMES = 1_000;
 async function settle(scene: AgentScene): Promise<void> {
   const { world, model, control } = scene;
   await changes.heal(scene);
+  await scene.deploys.deliverLate();
   const quietAt = (control === undefined ? scene.now : await operate(scene, control)) + SETTLE_MS - QUIET_MS;
   await world.runtime.sleep(quietAt - scene.now);
   const { frames } = world.network.counts;
@@ -37,6 +38,7 @@ async function settle(scene: AgentScene): Promise<void> {
   for (const end of ends.sort((a, b) => a - b))
     if (Math.abs(end - scene.now) < 5_000) await world.runtime.sleep(end + 5_001 - scene.now);
   scene.note(undefined, 'must agree');
+  scene.deploys.checkSettled();
   await checkSettled(scene);
   scene.outsiders.clear();
 }
@@ -48,6 +50,9 @@ const actions: Record<Kind, Action> = {
   loss,
   grace,
   reboot,
+  deploy: (scene, choose, value) => scene.deploys.deploy(choose, value),
+  latePuts: (scene) => scene.deploys.deliverLate(),
+  retire: (scene) => scene.deploys.retire(),
   settle,
 };
 
@@ -56,11 +61,12 @@ export const agents: Family<AgentScene> = {
   historyOf,
   sceneOf: (history, print) => new AgentScene(history, print),
 
-  async begin(scene) {
-    const { members, programs } = scene.history;
+  async begin(scene, choose) {
+    const { members, programs, hasSkew } = scene.history;
     for (let slot = 0; slot < members; slot++) {
       const machine = await scene.world.add(slot < members - programs ? 'agent' : 'program');
       await scene.control?.welcome(machine);
+      if (hasSkew) scene.clocks.step(machine, choose([-1_800_000, -5_000, 0, 300, 1_800_000]));
     }
     await scene.sleep(2_000);
   },

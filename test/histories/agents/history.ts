@@ -18,6 +18,9 @@ const weights = {
   agentMaintenance: 2,
   consul: 6,
   server: 2,
+  deploy: 9,
+  latePuts: 2,
+  retire: 1,
   stop: 6,
   start: 8,
   restart: 4,
@@ -73,6 +76,8 @@ export interface AgentHistory extends History<Kind> {
   readonly programs: number;
   /** With a small k, most members are no holders of a name, as in a large network. */
   readonly k: number;
+  /** The clocks begin up to an hour apart. */
+  readonly hasSkew?: boolean;
   readonly control?: Control;
 }
 
@@ -93,6 +98,7 @@ export function historyOf(seed: number, length = 40, hasControl = false): AgentH
     members: choose([5, 6, 7]),
     programs: choose([0, 1, 2]),
     k: choose([3, 20]),
+    hasSkew: seed % 5 === 0,
     ...(hasControl && {
       control: { controllers: choose([1, 2, 3]), joins: choose(['rule', 'manual']), size: choose([2, 3]) },
     }),

@@ -1,7 +1,7 @@
 // The reference model: what readers may see after the answers that writers got. It shares no code with src/.
 //
-// The model is exact where each write has seen the writes before it. It allows both outcomes where two writes
-// may not have seen each other, or an answer left the outcome open.
+// The model is exact where each write has seen the writes before it. Of two puts that have not seen each other, the
+// later one wins. The model allows both outcomes where clocks or the arbiter decide, or an answer left the outcome open.
 
 export interface Write {
   /** The name. In a set, each host's part has a key of its own. */
@@ -34,10 +34,14 @@ export interface Entry extends Write {
   readonly tombstoneAt: Set<number>;
   /** Entries to which it may lose. */
   readonly rivals: Set<Entry>;
+  /** Earlier entries that lose to it when they meet. */
+  readonly beats: Set<Entry>;
 }
 
 export interface Facts {
   now(): number;
+  /** Whether the clocks and the arbiter let the later of two puts win. */
+  laterWins(): boolean;
   isUp(slot: number): boolean;
   failsCheck(value: number): boolean;
   hasBadDisk(slot: number): boolean;
@@ -92,6 +96,7 @@ export class Model {
       seenAt: new Set([slot]),
       tombstoneAt: new Set(),
       rivals: new Set(),
+      beats: new Set(),
     };
     for (const other of this.#of(key)) {
       const isSeen = other.seenAt.has(slot);
@@ -100,7 +105,8 @@ export class Model {
       else if (kind === 'record' && other.kind === 'record' && isSeen) this.#end(other, slot, isSure);
       else {
         other.rivals.add(entry);
-        if (kind !== 'server' && (!isSeen || other.kind !== kind)) entry.rivals.add(other);
+        if (this.#isLater(entry, other)) entry.beats.add(other);
+        else if (kind !== 'server' && (!isSeen || other.kind !== kind)) entry.rivals.add(other);
       }
     }
     this.entries.push(entry);
@@ -198,7 +204,9 @@ export class Model {
     const certain = possible.filter((entry) => this.#counts(entry));
     const hasPrimary = certain.some(({ kind }) => kind !== 'standby');
     const isOutdated = (one: Entry) =>
-      one.kind === 'server' && certain.some(({ value }) => value > one.value);
+      certain.some(({ value, beats, rivals }) =>
+        one.kind === 'server' ? value > one.value : beats.has(one) && rivals.size === 0,
+      );
     const shown = possible.filter((entry) => !(hasPrimary && entry.kind === 'standby') && !isOutdated(entry));
     return new Set([...shown.map(({ value }) => value), ...(certain.length === 0 ? [undefined] : [])]);
   }
@@ -216,6 +224,12 @@ export class Model {
     for (const entry of entries)
       if (entry !== winner && entry.kind === 'record' && hasLost(entry))
         Object.assign(entry, { isDropped: true, isHistory: true });
+  }
+
+  /** A repetition may keep the place of the put that it repeats. */
+  #isLater(entry: Entry, other: Entry): boolean {
+    if (entry.kind !== 'record' || other.kind !== 'record' || entry.isRepeated) return false;
+    return this.#facts.laterWins() && entry.renewedAt > other.renewedAt + MARGIN_MS;
   }
 
   #of(key: string): Entry[] {

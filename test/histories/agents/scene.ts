@@ -8,7 +8,9 @@ import { vectorClock } from '../../../src/plugin.js';
 import { AgentMachines, identityOf, type Machine } from '../../support/agent-machines.js';
 import type { Image } from '../../support/simulated-disk.js';
 import { type Print, Scene } from '../scene.js';
+import { Clocks } from './clocks.js';
 import { ControlPlane } from './control/plane.js';
+import { Deploys } from './deploys.js';
 import { type AgentHistory, arbiters as arbiterNames } from './history.js';
 import { type Entry, Model } from './model.js';
 
@@ -81,6 +83,8 @@ export class AgentScene extends Scene<AgentHistory, Machine> {
   /** Whether sets are at `pool.members`. Those of `gSet` are there in every second history of each arbiter. */
   readonly isNested: boolean;
   readonly control: ControlPlane | undefined;
+  readonly clocks = new Clocks();
+  readonly deploys = new Deploys(this);
   readonly sent: Sent[] = [];
   readonly backups = new Map<Machine, { readonly image: Image; readonly entries: readonly Entry[] }>();
   /** Functions that end the current partitions and pauses. */
@@ -107,6 +111,7 @@ export class AgentScene extends Scene<AgentHistory, Machine> {
     this.world = new AgentMachines(() => ({ k: history.k, ...arbiters[history.arbiter](path) }), this.group);
     this.model = new Model({
       now: () => this.now,
+      laterWins: () => this.clocks.wereRight && history.arbiter !== 'priority',
       hasBadDisk: (slot) => this.world.machines.some((one) => one.slot === slot && one.disk.fault),
       outageMs: (slot, since) => this.#outageMs(slot, since),
       isUp: (slot) =>

@@ -50,6 +50,8 @@ export async function put(
   if (!answer.isSure) return answer.status;
   scene.sent.push({ ...sent, entry, handle: answer.headers.get(HANDLE) ?? '' });
   if (scene.isSet || write.kind === 'standby' || !scene.model.exists(entry)) return answer.status;
+  // An earlier write that arrives just now is listed until this one has its next version.
+  if (entry.beats.size > 0) return answer.status;
   // `health=any` would leave out a failing entry whose standby is listed.
   const lists = await Promise.all(
     ['', '?health=failing'].map((query) => machine.ask('GET', `/v1/services/web${query}`)),

@@ -16,6 +16,8 @@ const PUBLIC = /^\/(?:assets\/[^?]*|favicon\.[a-z]+|v1\/live)?(?:\?|$)/;
 /** Paths that accept tokens with `register:` scopes. Their routes check the entity itself. */
 const REGISTERS =
   /^\/(?:v1\/contacts|v1\/names|v1\/agent|registry\/register_instance|register\/register_instance)(?:[/?]|$)/;
+/** A read that prepares a write. It needs the scopes of the write, which its route checks. */
+const FIRST_HANDLE = /^\/v1\/(?:contacts|names)\/[^/?#]+\/handle$/;
 const TOKEN_IN_URL = /[?&](?:access_token|api_?key|auth|authorization|bearer|token)=/i;
 
 const READS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
@@ -104,7 +106,9 @@ export class Guard {
     if (caller instanceof Refusal) return !isWrite && PUBLIC.test(url) ? undefined : caller;
     if (caller !== anonymous) callers.set(incoming, caller);
     if (!isWrite)
-      return caller.may('read') || PUBLIC.test(url) ? undefined : new Refusal('FORBIDDEN', 'needs read');
+      return caller.may('read') || PUBLIC.test(url) || FIRST_HANDLE.test(url)
+        ? undefined
+        : new Refusal('FORBIDDEN', 'needs read');
     if (!(REGISTERS.test(url) ? caller.mayRegister : caller.may('write')))
       return new Refusal('FORBIDDEN', 'needs write');
     return this.#refusalOfRate(caller);

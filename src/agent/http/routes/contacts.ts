@@ -137,6 +137,16 @@ const changes: readonly Route[] = [
     answers: { 204: { description: 'The entity is withdrawn.' } },
     run: (call, { registry, cluster }) => noContent(call, cluster, registry.delete(call.id, optionsOf(call))),
   }),
+  route('GET', '/v1/contacts/:id/handle', {
+    summary:
+      'A handle for a first put, which then cannot replace a later registration. `X-Disgover-Handle`: that of an earlier attempt.',
+    answers: ok('The value for `X-Disgover-Handle`.', object({ handle: textSchema })),
+    run: (call, { registry }) => {
+      if (!call.caller.mayRegister) call.checkScope('write');
+      const handle = registry.firstHandle(call.id, call.header('x-disgover-handle'));
+      return json({ handle }, { 'Cache-Control': 'no-store' });
+    },
+  }),
   route('POST', '/v1/contacts/:id/renew', {
     summary: 'Renews the lease of an entity, and passes its TTL checks. Takes `X-Disgover-Handle`.',
     answers: ok(

@@ -1,0 +1,173 @@
+// @slow
+
+import { expect } from 'chai';
+import type { Machine } from '../../support/agent-machines.js';
+import {
+  handleOf,
+  outcome,
+  put,
+  remove,
+  restart,
+  type Story,
+  story,
+} from '../../support/simulated-agents.js';
+
+type Handle = ReturnType<typeof handleOf>;
+
+const HOUR_MS = 3_600_000;
+const YEAR_MS = 8_760 * HOUR_MS;
+const SUPERSEDED = '409 ERR_SUPERSEDED';
+
+const firstHandle = async (agent: Machine, earlier?: Handle): Promise<Handle> => ({
+  'x-disgover-handle': (await agent.ask('GET', '/v1/names/api/handle', undefined, earlier)).json.handle,
+});
+const register = async (agent: Machine, data: string, handle?: Handle) =>
+  put(agent, 'api', { data, ttl: 10 }, handle ?? (await firstHandle(agent)));
+const renew = async (agent: Machine, handle: Handle) =>
+  outcome(await agent.ask('POST', '/v1/names/api/renew', undefined, handle));
+
+/** Only `a` has the name, with a high version. `b` takes a put without knowing of it. */
+async function putUnseen({ world, a, b, c, sleep }: Story, beforeRestart = () => {}) {
+  const heal = world.partition([a], [b, c]);
+  for (const data of [1, 2, 'old']) await put(a, 'api', { data });
+  await a.stop('power cut');
+  await sleep(30_000);
+  heal();
+  await put(b, 'api', { data: 'new' });
+  await sleep(10_000);
+  beforeRestart();
+  await a.start();
+  await sleep(5_000);
+}
+
+describe('the place of a process', () => {
+  for (const [at, clockMs] of [
+    ['a', 0],
+    ['b', 0],
+    ['b', HOUR_MS],
+  ] as const)
+    it(
+      `keeps a late put at a from replacing its retry at ${at}, if the clock of a is ${clockMs} ms ahead`,
+      story(async ({ a, b, sleep, agreed }) => {
+        const second = { a, b }[at];
+        a.clockMs = clockMs;
+        const late = await firstHandle(a);
+        const retry = handleOf(await register(second, 'retry', await firstHandle(second, late)));
+        await register(a, 'late', late);
+        await sleep(2_000);
+        expect(outcome(await register(a, 'late', late))).to.equal(SUPERSEDED);
+        expect([await renew(second, retry), await agreed('api')]).to.deep.equal([200, 'retry']);
+      }),
+    );
+
+  for (const clockMs of [0, HOUR_MS, YEAR_MS])
+    it(
+      `outlasts its lease, if the clock of its predecessor's agent is ${clockMs} ms ahead`,
+      story(async ({ a, b, sleep, agreed }) => {
+        a.clockMs = clockMs;
+        let old = handleOf(await register(a, 'old'));
+        await sleep(12_000);
+        const next = handleOf(await register(b, 'new'));
+        await sleep(12_000);
+        old = handleOf(await register(a, 'old', old));
+        await sleep(1_000);
+        expect(await renew(b, next)).to.equal('404 ERR_CONTACT_NOT_FOUND');
+        await register(b, 'new', next);
+        await sleep(1_000);
+        expect([outcome(await remove(a, 'api', old)), await agreed('api')]).to.deep.equal([
+          SUPERSEDED,
+          'new',
+        ]);
+      }),
+    );
+
+  it(
+    'is still its own at another agent after a lost response',
+    story(async ({ a, b, c, sleep }) => {
+      const handle = handleOf(await register(a, 'up'));
+      for (const agent of [b, c, a]) {
+        await sleep(1_000);
+        expect(await renew(agent, handle)).to.equal('404 ERR_CONTACT_NOT_FOUND');
+        expect(outcome(await register(agent, 'up', handle))).to.equal(200);
+      }
+    }),
+  );
+
+  it(
+    'keeps a late put of a standby from replacing its retry',
+    story(async ({ a }) => {
+      const body = { data: 1, ttl: 10, standby: true };
+      const late = await firstHandle(a);
+      const retry = handleOf(await put(a, 'api', body, await firstHandle(a)));
+      expect([outcome(await put(a, 'api', body, late)), await renew(a, retry)]).to.eql([SUPERSEDED, 200]);
+    }),
+  );
+
+  for (const forged of ['zzzzzzzzzzz.0', 'zzzzzzzzzz.zzzzzzzzzz'])
+    it(
+      `is no later than the present with the forged handle ${forged}`,
+      story(async ({ world, a, b, c, sleep, agreed }) => {
+        const heal = world.partition([a], [b, c]);
+        await put(a, 'api', { data: 'forged' }, { 'x-disgover-handle': forged });
+        await sleep(1_000);
+        await put(b, 'api', { data: 'new' });
+        heal();
+        await sleep(40_000);
+        expect(await agreed('api')).to.equal('new');
+        expect(outcome(await register(a, 'newer'))).to.equal(200);
+      }),
+    );
+});
+
+describe('a put that has not seen an earlier one', () => {
+  it(
+    'replaces it when they meet',
+    story(async (scene) => {
+      await putUnseen(scene);
+      expect(await scene.agreed('api')).to.equal('new');
+    }),
+  );
+
+  it(
+    'replaces it as soon as its agent can store again',
+    story(async (scene) => {
+      await putUnseen(scene, () => Object.assign(scene.b.disk, { fault: 'full' }));
+      scene.b.disk.fault = undefined;
+      await scene.sleep(5_000);
+      expect(await scene.agreed('api')).to.equal('new');
+    }),
+  );
+
+  it(
+    'replaces one that was written while the clock was a year ahead',
+    story(async (scene) => {
+      scene.a.clockMs = YEAR_MS;
+      await putUnseen(scene, () => Object.assign(scene.a, { clockMs: 0 }));
+      expect(await scene.agreed('api')).to.equal('new');
+    }),
+  );
+
+  for (const [clockMs, restarts] of [
+    [HOUR_MS, false],
+    [YEAR_MS, true],
+  ] as const)
+    it(
+      `replaces one of an agent whose clock was once ${clockMs} ms ahead`,
+      story(async (scene) => {
+        const { world, a, b, c, sleep, agreed } = scene;
+        a.clockMs = clockMs;
+        for (const name of ['kept', 'removed']) await put(a, name, { data: 1 });
+        await remove(a, 'removed');
+        a.clockMs = 0;
+        if (restarts) await restart(a);
+        const heal = world.partition([a], [b, c]);
+        for (const data of [1, 2, 'old']) await put(a, 'api', { data });
+        await sleep(1_000);
+        await put(b, 'api', { data: 'new' });
+        await sleep(5_000);
+        heal();
+        await sleep(40_000);
+        expect(await agreed('api')).to.equal('new');
+      }),
+    );
+});
