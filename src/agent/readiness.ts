@@ -1,13 +1,15 @@
 // Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
+import type { ContactId } from '../base/id/contact-id.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
+import { hasStates } from '../cluster/list/runs.js';
 import { isLiving } from '../cluster/members/state.js';
 import { whyOutside } from '../cluster/twins/twins.js';
 import { type Disgover, DisgoverError, type Runtime } from '../index.js';
 
-/** After this time without another member, the agent treats its own list as complete. */
-const ALONE_MS = 30_000;
+/** This long after its start, the agent treats the list that it has as complete. */
+const WAIT_MS = 30_000;
 const NOT_ADMITTED: Partial<Record<Cluster['control']['state'], string>> = {
   guest: 'this agent waits for the control plane to admit it',
   refused: 'the control plane has refused this agent',
@@ -22,7 +24,7 @@ const REFUSALS_MS = 500;
 export interface ReadinessDeps {
   readonly cluster: Cluster;
   readonly runtime: Runtime;
-  readonly rows: Pick<AgentRows, 'hasCompared' | 'failures' | 'members'>;
+  readonly rows: Pick<AgentRows, 'hasCompared' | 'failures' | 'members' | 'directory'>;
   /** Whether the agent has no reason to expect other members. */
   readonly mayBeAlone: boolean;
   /** The operator has said that the agent is alone. */
@@ -37,7 +39,9 @@ export function whyNotAdmitted(cluster: Cluster): string | undefined {
 /** Returns a function that says why the agent does not know the list, if it does not. */
 export function readiness(deps: ReadinessDeps): () => DisgoverError | undefined {
   const { cluster, runtime, rows, mayBeAlone } = deps;
-  const aloneAt = runtime.now() + (mayBeAlone ? 0 : ALONE_MS);
+  const waitsUntil = runtime.now() + (mayBeAlone ? 0 : WAIT_MS);
+  // A list that was complete once stays so. Otherwise each agent that starts would make all others unready.
+  let missing = whyIncomplete(deps);
   let refusal: { readonly at: number; readonly cause: string | undefined } | undefined;
   return () => {
     const now = runtime.now();
@@ -46,11 +50,37 @@ export function readiness(deps: ReadinessDeps): () => DisgoverError | undefined 
       refusal = { at: now, cause: whyRefused(deps) };
     const cause = whyNotAdmitted(cluster) ?? refusal?.cause;
     if (cause !== undefined) return new DisgoverError('NOT_READY', cause);
-    const leftMs = aloneAt - now;
-    if (rows.hasCompared() || leftMs <= 0) return undefined;
-    const detail = `this agent has reached no other member yet, and goes on alone in ${Math.ceil(leftMs / 1_000)} s`;
-    return new DisgoverError('NOT_READY', detail);
+    const leftMs = waitsUntil - now;
+    if (missing !== undefined) missing = leftMs > 0 ? whyIncomplete(deps) : undefined;
+    if (missing === undefined) return undefined;
+    return new DisgoverError('NOT_READY', `${missing} in ${Math.ceil(leftMs / 1_000)} s`);
   };
+}
+
+/**
+ * What the list still lacks, and what the agent will do if that does not come. A comparison is not enough: an agent
+ * that is starting responds to it, but announces itself later, and sends its rows only when it has restored them all.
+ */
+function whyIncomplete({ cluster, rows }: ReadinessDeps): string | undefined {
+  if (!rows.hasCompared() || rows.members.living <= 1)
+    return 'this agent has reached no other member yet, and goes on alone';
+  const awaited = cluster
+    .members()
+    .find(({ id }) => id !== cluster.node.id && owesRows(id as ContactId, rows));
+  return (
+    awaited &&
+    `this agent waits for the registrations of ${awaited.tags.name ?? awaited.id}, and goes on without them`
+  );
+}
+
+/**
+ * Whether the member's rows are on their way. Each agent sends a table, even an empty one, unless it still waits for a
+ * role that it needs. A program that uses the library may never send one.
+ */
+function owesRows(id: ContactId, { members, directory }: ReadinessDeps['rows']): boolean {
+  const member = members.get(id);
+  if (!isLiving(member) || !hasStates(member) || member.contact.contact.isStarting === true) return false;
+  return directory.origin(id)?.isHidden !== false;
 }
 
 /**
