@@ -168,6 +168,7 @@ describe('disgover beside an agent', () => {
     const [ls, doctor] = await Promise.all([ask('ls'), ask('doctor')]);
     expect(ls.stderr).to.match(/^NOT_READY: /);
     expect(doctor.stdout).to.match(/^agent waiting: NOT_READY: /m);
+    expect(doctor.code).to.equal(69);
   });
 
   it('keeps watching when the agent restarts, and reports the gap', async () => {
@@ -186,9 +187,9 @@ describe('disgover beside an agent', () => {
     expect((await watch.ended).code).to.equal(130);
   });
 
-  it('reports in doctor that the agent is alone', async () => {
+  it('reports in doctor that the agent is alone, which is no failure', async () => {
     const { code, stdout } = await ask('doctor');
-    expect([code, stdout.split(':')[0]]).to.deep.equal([69, 'alone']);
+    expect([code, stdout.split(':')[0]]).to.deep.equal([0, 'alone']);
   });
 
   it('shows members and services in a terminal until the key q is pressed', async function () {

@@ -34,10 +34,10 @@ DISGOVER_SEEDS, the command tries to join by itself. It does not listen and
 registers nothing, so it can run beside the node.
 
 It reads each source, asks each seed, and prints the results and what to do.
-Exits with 0 if a seed accepts the node; 77 if all seeds that fail refuse it, or
-if it waits for admission by a control plane, or for another process with its
-key; 76 if the seeds speak another protocol; 69 if none responds, or if the agent
-cannot write its data.
+Exits with 0 if a seed accepts the node, or if a healthy agent has no other node
+to join; 77 if all seeds that fail refuse it, or if it waits for admission by a
+control plane, or for another process with its key; 76 if the seeds speak another
+protocol; 69 if none responds, or if the agent cannot write its data.
 `;
 
 export function define(command: Command, context: Context): void {
@@ -57,7 +57,7 @@ export function define(command: Command, context: Context): void {
       const { state } = report.control;
       if (state === 'guest' || state === 'refused')
         throw new DisgoverError('GUEST', 'the control plane has not admitted this node');
-      if (report.state !== 'joined') throw seedsRefused(report);
+      if (report.state !== 'joined' && !isLoneAgent(report)) throw seedsRefused(report);
       if (report.health?.status === 'read-only')
         throw new DisgoverError('STORAGE_UNAVAILABLE', 'the agent refuses writes');
     });
@@ -72,6 +72,13 @@ interface Examination extends BootstrapReport {
   readonly warnings: readonly Warning[];
   /** Present if an agent was asked. */
   readonly health?: Health | undefined;
+}
+
+/** Whether an agent is alone because it has no other node to join, and not because it cannot reach one. */
+function isLoneAgent({ state, health, seeds, sources }: Examination): boolean {
+  if (state !== 'alone' || health === undefined) return false;
+  const missesMembers = health.status === 'waiting' || health.warning !== undefined;
+  return !missesMembers && [...seeds, ...sources].every(({ fault }) => fault === undefined);
 }
 
 /** The agent's report about itself. */
