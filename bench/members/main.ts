@@ -20,18 +20,25 @@ import {
   measureUpdate,
   type Size,
 } from '../../test/support/member-simulation/scenarios.js';
-import { choices, file, type Given, integer, number, seed } from '../../test/support/runs/flags.js';
+import { choices, file, flag, type Given, integer, number, seed } from '../../test/support/runs/flags.js';
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { record } from '../../test/support/runs/results.js';
 import { summarize } from '../../test/support/runs/stats.js';
 import { progress } from '../lib/progress.js';
+import { measureWhole, printWhole, type WholeRun } from './whole.js';
 
 const kinds = ['killed', 'silent', 'update', 'loss', 'partition', 'load'] as const;
 type Kind = (typeof kinds)[number];
 
 export const flags = {
   what: choices(kinds, 'what is measured', kinds),
-  members: integer(2, 10_000, 'in each cluster (update, silent: 1,000; load: 10,000; others: 50)'),
+  whole: flag('run whole members through a deploy and a failure, instead of the model'),
+  waves: integer(1, 100, 'of the deploy, each with a twentieth of the whole members', 4),
+  members: integer(
+    2,
+    10_000,
+    'in each cluster (whole: 300; update, silent: 1,000; load: 10,000; others: 50)',
+  ),
   clusters: integer(1, 1_000, 'of each kind, each with the next seed', 3),
   seed: seed(1),
   loss: number(0, 0.9, 'share of frames that vanish, for loss', 0.3),
@@ -56,6 +63,7 @@ interface Row {
 }
 
 export async function run(given: Given<typeof flags>): Promise<void> {
+  if (given.whole) return runWhole(given);
   const { tell, end } = progress();
   const rows = given.what.map((kind): Row => {
     const members = given.members ?? usual[kind];
@@ -75,6 +83,18 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   record(given.json, { rows: rows.map(({ samples, ...row }) => ({ ...row, ...summarize(samples) })) });
   const falseDeaths = rows.filter(({ kind, samples }) => kind === 'loss' && Math.max(...samples) > 0);
   if (falseDeaths.length > 0) process.exitCode = 1;
+}
+
+async function runWhole({ members = 300, waves, clusters, seed, json }: Given<typeof flags>): Promise<void> {
+  console.log(`${members} whole members`);
+  const runs: WholeRun[] = [];
+  for (let cluster = 0; cluster < clusters; cluster++) {
+    const measured = await measureWhole(members, waves, seed + cluster);
+    printWhole(measured);
+    runs.push(measured);
+  }
+  record(json, { members, runs });
+  if (runs.some(({ steps }) => steps.some(({ isLate }) => isLate))) process.exitCode = 1;
 }
 
 const units: Readonly<Record<Kind, string>> = {

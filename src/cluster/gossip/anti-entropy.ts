@@ -18,6 +18,7 @@ import type { Grace } from '../list/graces.js';
 import type { RowRules } from '../list/row-rules.js';
 import { type Runs, runOf } from '../list/runs.js';
 import type { KnownMembers, Member } from '../members/member-list.js';
+import { NEIGHBOURS } from '../members/neighbours.js';
 import { ProbeOrder } from '../members/probe-order.js';
 import { isLiving } from '../members/state.js';
 import { DIGEST_BYTES, type Item, MessageBuilder, type Position, readItems } from '../wire/codec.js';
@@ -36,6 +37,8 @@ const MAX_PARALLEL = 8;
 const MAX_BUCKET_QUESTIONS = 8;
 /** Number of members that a newcomer asks for rows before it asks the leader. */
 const BEFORE_LEADER = 3;
+/** The pauses before the extra comparisons of a member that has joined a large cluster. */
+const FOLLOW_UP_MS = [1_000, 1_000, 2_000];
 /** Up to this many members, a comparison is cheap and does not wait for other ones. */
 export const SHORT_LIST = 16;
 
@@ -98,13 +101,31 @@ export class AntiEntropy {
     const { alarms, host } = this.#deps;
     this.#turn = alarms.after(jittered(host.runtime, periodMs, 0.2), () => {
       this.start(periodMs);
-      const partner = this.partner();
-      if (partner !== undefined) void this.with(partner);
+      this.#withNextPartner();
     });
+  }
+
+  /**
+   * In a large cluster, gossip goes to a few random peers and then stops. A newcomer can miss what is spreading while it
+   * joins: its first partner may not have it yet, and few members know the newcomer. So it soon compares again.
+   */
+  #followUp([pauseMs, ...later]: readonly number[]): void {
+    const { alarms, members } = this.#deps;
+    if (pauseMs === undefined || this.#turn === undefined || members.list.living <= NEIGHBOURS) return;
+    alarms.after(pauseMs, () => {
+      this.#followUp(later);
+      this.#withNextPartner();
+    });
+  }
+
+  #withNextPartner(): void {
+    const partner = this.partner();
+    if (partner !== undefined) void this.with(partner);
   }
 
   stop(): void {
     this.#turn?.cancel();
+    this.#turn = undefined;
   }
 
   /** Makes this newcomer ask the leader for rows last, because it is the busiest member. */
@@ -236,6 +257,7 @@ export class AntiEntropy {
       if (!isPlaced) return count;
       const tombstones = answer?.find((item) => item.type === 'tombstoneDigest');
       if (tombstones !== undefined) await this.tombstones.fetch(contact, tombstones.digest);
+      if (!this.hasCompared) this.#followUp(FOLLOW_UP_MS);
       this.hasCompared = true;
       this.#deps.runs.onCompared();
       return count;

@@ -1,6 +1,8 @@
 // Applies received gossip to the member list and the directory, and queues what was new for other members.
 
 import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { AdmissionFilter } from '../control/admission-filter.js';
 import type { Batch } from '../directory/batch.js';
 import { CONTROL } from '../directory/control-origin.js';
@@ -20,6 +22,11 @@ export class Inbox {
   readonly admissionFilter: AdmissionFilter;
   readonly #deps: InboxDeps;
   readonly #challenges: Challenges;
+  /**
+   * Unknown origins whose rows were dropped, each with their sender. Rows can overtake the update about a new member,
+   * which may only be offered. The sender counts them as delivered, so they are requested once the update is here.
+   */
+  readonly #earlyRows = new LatestMap<ContactId, ContactId>(limits.memberNews);
 
   constructor(deps: InboxDeps) {
     const { host, alarms, gate, members, antiEntropy } = deps;
@@ -59,7 +66,16 @@ export class Inbox {
       }
     }
     if (offered.length > 0 && !isQuiet) offers.take(peer, offered);
+    for (const item of items) if (item.type === 'update') this.#requestEarlyRows(item.update.contact.id);
     return news;
+  }
+
+  #requestEarlyRows(origin: ContactId): void {
+    const { members, antiEntropy, directory } = this.#deps;
+    const sender = this.#earlyRows.get(origin);
+    if (sender === undefined || members.list.get(origin) === undefined) return;
+    this.#earlyRows.delete(origin);
+    if (directory.upTo(origin) === 0) antiEntropy.deliveries.request(sender, origin);
   }
 
   #hear(peer: ContactId, update: MemberUpdate): number {
@@ -78,7 +94,10 @@ export class Inbox {
     const { origin, rows, upTo, part } = batch;
     const { me, list } = members;
     // Otherwise rows of a forgotten member would circulate forever.
-    if (origin !== CONTROL && list.get(origin) === undefined) return 0;
+    if (origin !== CONTROL && list.get(origin) === undefined) {
+      this.#earlyRows.set(origin, peer);
+      return 0;
+    }
     if (this.#challenges.has(origin) || this.#isOverruled(batch)) return 0;
     const before = directory.upTo(origin);
     if (this.#lacksStates(batch)) {
@@ -90,12 +109,21 @@ export class Inbox {
     if (outcome === 'known') outbox.rows.knows(peer, origin, upTo);
     if (outcome !== 'applied' && outcome !== 'collected') return 0;
     antiEntropy.deliveries.onRows(origin);
-    // What a newcomer fetches about former members is no news to the others.
-    const isOld = !antiEntropy.hasCompared && !isLiving(list.get(origin)) && origin !== CONTROL;
-    if (isOld && directory.origin(origin)?.isHidden) return rows.length;
+    if (this.#isOld(origin)) return rows.length;
     // A whole table also removes rows, so it is forwarded as a whole table.
     if (outcome === 'applied') outbox.addRows(origin, part === undefined ? before : 0, peer);
     return rows.length;
+  }
+
+  /**
+   * Whether the origin's rows are part of the list that this member fetches as it joins. They are no news to the others,
+   * and would delay this member's own rows. Only members that have just joined too may not be known everywhere.
+   */
+  #isOld(origin: ContactId): boolean {
+    const { members, antiEntropy, directory } = this.#deps;
+    const member = members.list.get(origin);
+    if (antiEntropy.hasCompared || member === undefined) return false;
+    return isLiving(member) ? members.isOld(member) : directory.origin(origin)?.isHidden === true;
   }
 
   /**

@@ -1,4 +1,5 @@
-// The gossip queue of rows. New rows of the same origin are sent together.
+// The gossip queue of rows. New rows of the same origin are sent together. The least retransmitted go first, so
+// that old news does not delay new.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -65,8 +66,8 @@ export class RowQueue {
   put(message: MessageBuilder, peer: ContactId): void {
     const { directory, members } = this.#deps;
     const living = members();
-
-    for (const [origin, news] of [...this.#news]) {
+    const leastSentFirst = [...this.#news].sort(([, a], [, b]) => a.sends - b.sends);
+    for (const [origin, news] of leastSentFirst) {
       if (origin === peer || news.knownBy.has(peer)) continue;
       const [batch] = directory.batches(origin, news.after, message.room);
       const isWhole = batch?.upTo === news.upTo && message.add({ type: 'batch', batch });

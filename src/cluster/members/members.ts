@@ -270,7 +270,7 @@ export class Members {
     const member = this.#list.take(update);
     if (member === undefined) return false;
     if (hasEnded(member)) this.#news.ended(id);
-    if (before !== undefined || !this.#isOld(update)) {
+    if (before !== undefined || !this.isOld(update)) {
       this.#news.add(member, from);
       if (from === undefined || !this.#isSuspicionGossip(member, before)) this.#deps.network.wake();
     }
@@ -292,7 +292,7 @@ export class Members {
   }
 
   /** Whether to skip gossip of an update. A new member must not spread the whole list it receives. */
-  #isOld({ incarnation }: MemberUpdate): boolean {
+  isOld({ incarnation }: MemberUpdate): boolean {
     const { runtime } = this.#deps;
     return runtime.now() < this.#newUntil && incarnation < wallClock(runtime) - NEW_MS;
   }
