@@ -18,6 +18,7 @@ import { sharedByCopies } from '../../base/package-copies.js';
 
 export type Emit = (event: string, ...given: unknown[]) => boolean;
 type UpgradeHandler = (request: IncomingMessage, socket: Socket, head: Buffer) => void;
+type UpgradeDecision = (request: IncomingMessage) => unknown;
 
 const eventsOfServers = sharedByCopies('serverEvents', new WeakMap<Server, ServerEvents>());
 
@@ -56,6 +57,21 @@ export class ServerEvents {
       if (event === 'upgrade' && this.#takeUpgrade(...(given as Parameters<UpgradeHandler>))) return true;
       return isTraced(event) ? original().call(standIn, event, ...given) : this.#emit(event, ...given);
     };
+    this.#allowReservedUpgrades(server);
+  }
+
+  /**
+   * Since Node.js 22.21 and 24.9, a server emits `upgrade` only if its `shouldUpgradeCallback` agrees. The application's
+   * callback is asked only about other paths, even if it is assigned later.
+   */
+  #allowReservedUpgrades(server: Server & { shouldUpgradeCallback?: UpgradeDecision }): void {
+    if (server.shouldUpgradeCallback === undefined) return;
+    let decide: UpgradeDecision;
+    const set = (given: UpgradeDecision) => {
+      decide = (request) => this.#handlerOf(request) !== undefined || given.call(server, request);
+    };
+    set(server.shouldUpgradeCallback);
+    Object.defineProperty(server, 'shouldUpgradeCallback', { get: () => decide, set });
   }
 
   /** Passes all events but the reserved upgrades to the function that `wrap` returns. `emit` runs the listeners. */
@@ -78,8 +94,12 @@ export class ServerEvents {
     if (this.#paths.size === 0) this.#server.off('upgrade', this.#onOtherUpgrade);
   }
 
+  #handlerOf({ url }: IncomingMessage): UpgradeHandler | undefined {
+    return [...this.#paths].find(([, path]) => path === url)?.[0];
+  }
+
   #takeUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): boolean {
-    const [handler] = [...this.#paths].find(([, path]) => path === request.url) ?? [];
+    const handler = this.#handlerOf(request);
     handler?.(request, socket, head);
     return handler !== undefined;
   }
