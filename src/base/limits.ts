@@ -78,7 +78,7 @@ export const limits = Object.freeze({
   // WebSocket
   wsFragments: 64,
   wsBufferedChunks: 1_024,
-  /** Pings and pongs between two messages. More close the link. */
+  /** The largest burst of pings and pongs between two messages. More close the link. */
   wsControlFrames: 16,
   httpHeaderBytes: 8_192,
   httpHeaders: 64,

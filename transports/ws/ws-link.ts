@@ -2,10 +2,12 @@
 // masks and close frames. This file adds write batching, back-pressure and limits on what a peer may cost.
 
 import type { Socket } from 'node:net';
+import { performance } from 'node:perf_hooks';
 import WebSocket from 'ws';
 import {
   type IdleLink,
   type LinkCloseReason,
+  type LinkHandlers,
   limits,
   MessageLink,
   quote,
@@ -35,6 +37,11 @@ export const webSocketOptions = {
 const NO_STATUS = 1_005;
 const NO_CLOSE_FRAME = 1_006;
 
+/** Gateways ping a quiet connection every few seconds at most, and several may be on its path. */
+const CONTROL_FRAMES_PER_SECOND = 5;
+
+const systemNow = (): number => performance.now();
+
 export class WsLink extends MessageLink {
   /** Whether the link may stay open while it is unused. */
   mayIdle = true;
@@ -50,8 +57,10 @@ export class WsLink extends MessageLink {
   /** The peer does not read what this link sends. */
   #isStalled = false;
   #isCorked = false;
-  /** Pings and pongs since the last message. A transport has no clock to count them per second. */
+  /** A leaky bucket of pings and pongs, which each message empties. */
   #controlFrames = 0;
+  #controlFrameAt = 0;
+  #now = systemNow;
 
   /** Call it within the WebSocket's `open` event. `isDirect`: there is no proxy between the two ends. */
   constructor(webSocket: WebSocket, socket: Socket, isDirect: boolean) {
@@ -74,7 +83,7 @@ export class WsLink extends MessageLink {
       if (isBinary) this.receive(data as Buffer);
       else this.close({ code: 'BAD_FRAME_TYPE', detail: 'a text message' });
     });
-    webSocket.on('ping', (data) => this.#onControlFrame(() => webSocket.pong(data)));
+    webSocket.on('ping', (data) => this.#onControlFrame(data));
     webSocket.on('pong', () => this.#onControlFrame());
     webSocket.on('error', (error: NodeJS.ErrnoException) => {
       this.close({ code: codeOfWsError(error.code), detail: error.message });
@@ -90,6 +99,11 @@ export class WsLink extends MessageLink {
 
   override get isCongested(): boolean {
     return this.#isStalled;
+  }
+
+  override open(handlers: LinkHandlers): void {
+    this.#now = handlers.now ?? systemNow;
+    super.open(handlers);
   }
 
   override send(frame: Uint8Array): boolean {
@@ -150,11 +164,19 @@ export class WsLink extends MessageLink {
     this.#socket.destroySoon();
   }
 
-  #onControlFrame(answer?: () => void): void {
+  /** `ping`: the payload, if the frame is a ping. */
+  #onControlFrame(ping?: Buffer): void {
     if (this.#webSocket.readyState !== WebSocket.OPEN) return;
-    if (++this.#controlFrames <= limits.wsControlFrames) return answer?.();
-    const detail = `${limits.wsControlFrames} control frames since the last message`;
-    this.close({ code: 'RATE_LIMITED', detail });
+    const now = this.#now();
+    const leaked = ((now - this.#controlFrameAt) / 1_000) * CONTROL_FRAMES_PER_SECOND;
+    this.#controlFrames = Math.max(0, this.#controlFrames - leaked) + 1;
+    this.#controlFrameAt = now;
+    if (this.#controlFrames > limits.wsControlFrames) {
+      const detail = `more than ${CONTROL_FRAMES_PER_SECOND} WebSocket pings and pongs a second`;
+      return this.close({ code: 'RATE_LIMITED', detail });
+    }
+    // Pongs must not pile up for a peer that does not read them.
+    if (ping && this.#socket.writableLength < limits.linkCloseBytes) this.#webSocket.pong(ping);
   }
 
   readonly #flush = (): void => {

@@ -103,6 +103,8 @@ export interface LinkHandlers {
   onPartialFrame(): void;
   /** Either side has closed the link. Called exactly once, as the last callback. */
   onClose(reason?: LinkCloseReason): void;
+  /** The node's clock in milliseconds, for a link that limits a rate. A wrapper of a link should pass it on. */
+  readonly now?: () => number;
 }
 
 export interface LinkCloseReason {

@@ -203,6 +203,7 @@ export class Session implements RequestChannel {
       onFrame: this.#onFrame.bind(this),
       onPartialFrame: this.#onPartialFrame.bind(this),
       onClose: this.#onClose.bind(this),
+      now: this.#host.now,
     });
   }
 
