@@ -281,7 +281,6 @@ export async function startAgentOn(
       reloadHttp(http);
       certificates = undefined;
       deps.node.setSeeds(seeds.filter((seed): seed is Seed => !('seeds' in Object(seed))));
-      // This also closes the idle sessions, which may rely on a former certificate authority.
       deps.node.setSecret(secret);
       renewTls(options.node.transport, transport);
       return services === undefined ? Promise.resolve() : declared.apply(services);

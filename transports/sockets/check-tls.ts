@@ -17,6 +17,7 @@ import {
   withTrustAnchors,
 } from './certificates.js';
 import { checkBoolean, checkFields, refuseOption } from './option-checks.js';
+import type { Trust } from './peer-trust.js';
 import type { TlsOptions } from './tls-options.js';
 
 /** `renewTls` replaces the fields, so read them for each connection. */
@@ -26,6 +27,7 @@ export interface CheckedTls {
   /** For `tls.connect`, together with `rejectUnauthorized: true`. */
   readonly secureContext: SecureContext;
   readonly servername: string | undefined;
+  readonly trust: Trust;
   /** For `Transport.certificates`. */
   certificates: readonly CertificateEnd[] | undefined;
 }
@@ -51,10 +53,15 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
     ...checkIdentity(option, tls, listens),
     ...checkAuthorities(option, tls),
   } as const;
+  const authorities =
+    tls.ca === undefined
+      ? undefined
+      : pems('tls.ca', tls.ca).flatMap((pem) => readCertificates('tls.ca', pem));
   return {
     server: { ...context, requestCert, rejectUnauthorized: true, handshakeTimeout: limits.handshakeMs },
     secureContext: makeContext(option, context),
     servername: servername === undefined ? undefined : checkServername(option, servername),
+    trust: { authorities, requestCert },
     certificates: endsOf(context, 'tls.cert', 'tls.ca'),
   };
 }

@@ -6,6 +6,7 @@ import { guardedLookup } from '../../src/io/sockets/guarded-lookup.js';
 import { type DialGuard, DisgoverError, endpoint, isLiteral } from '../../src/plugin.js';
 import type { CheckedTls } from './check-tls.js';
 import { closed } from './open-sockets.js';
+import { recordTrust } from './peer-trust.js';
 import { tlsRefusal } from './tls-errors.js';
 
 export interface Destination {
@@ -91,7 +92,9 @@ function open({ host, name = host, port, tls }: Destination, attempt: Attempt): 
     // Set explicitly, because an environment variable could turn it off.
     rejectUnauthorized: true,
   };
-  return connectTls(options).setNoDelay(socketOptions.noDelay);
+  const socket = connectTls(options).setNoDelay(socketOptions.noDelay);
+  recordTrust(socket, tls.trust, { isAccepted: false });
+  return socket;
 }
 
 function failure(

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import { DisgoverError, type Link } from '../../src/plugin.js';
 import { makeRoomFor } from './idle-sockets.js';
+import { isStillTrusted, type Trust } from './peer-trust.js';
 
 /** The kernel probes an unused connection this often. Some NATs and firewalls forget one after only 30 s. */
 const KEEP_ALIVE_MS = 25_000;
@@ -13,6 +14,8 @@ export class OpenSockets {
 
   /** One listener serves all sockets, because a closure for each costs memory (bench: `costs`). */
   readonly #onClose: (this: Socket) => void;
+  /** Set once the TLS settings have changed. */
+  #trust: Trust | undefined;
 
   constructor() {
     const links = this.#links;
@@ -35,6 +38,21 @@ export class OpenSockets {
     // An application's server may upgrade any duplex stream.
     socket.setKeepAlive?.(true, KEEP_ALIVE_MS);
     makeRoomFor(socket);
+    this.#closeIfUntrusted(socket, link);
+  }
+
+  /** Closes the links that new TLS settings do not allow. A handshake that is under way is judged when it ends. */
+  applyTrust(trust: Trust): void {
+    this.#trust = trust;
+    for (const [socket, link] of this.#links) if (link) this.#closeIfUntrusted(socket, link);
+  }
+
+  #closeIfUntrusted(socket: Socket, link: Link): void {
+    if (this.#trust === undefined || isStillTrusted(socket, this.#trust)) return;
+    link.close({
+      code: 'TLS_FAILED',
+      detail: 'the peer has shown no certificate that the reloaded tls.ca accepts',
+    });
   }
 
   /** Stops tracking a TCP socket, because the TLS socket on top of it is tracked instead. */

@@ -1,19 +1,23 @@
 // Gives running transports new certificates.
 import type { Transport } from '../../src/plugin.js';
 import type { CheckedTls } from './check-tls.js';
+import type { Trust } from './peer-trust.js';
 
 /** A transport over sockets. Other transports have no `tls`. */
-type Encrypted = Transport & { readonly tls?: CheckedTls | undefined };
+type Encrypted = Transport & { readonly tls?: CheckedTls | undefined; applyTrust?(trust: Trust): void };
 type Transports = Encrypted | readonly Encrypted[];
 
 /**
- * Each running transport takes the TLS settings of the fresh one with its name, for all later links. TLS is
- * never turned on or off, because it is part of the address that peers know.
+ * Each running transport takes the TLS settings of the fresh one with its name, and closes the links of peers that
+ * it no longer trusts. TLS is never turned on or off, because it is part of the address that peers know.
  */
 export function renewTls(running: Transports, fresh: Transports = []): void {
-  for (const { name, tls } of [running].flat()) {
+  for (const transport of [running].flat()) {
+    const { name, tls } = transport;
     const renewed = [fresh].flat().find((other) => other.name === name)?.tls;
-    if (tls !== undefined && renewed !== undefined) Object.assign(tls, renewed);
+    if (tls === undefined || renewed === undefined) continue;
+    Object.assign(tls, renewed);
+    transport.applyTrust?.(tls.trust);
   }
 }
 

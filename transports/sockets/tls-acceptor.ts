@@ -11,6 +11,7 @@ import {
   looksLikeHttp,
   protocolOf,
 } from './first-bytes.js';
+import { recordTrust } from './peer-trust.js';
 import { remoteHostOf, remoteOf } from './remote.js';
 import { tlsRefusal } from './tls-errors.js';
 
@@ -96,11 +97,14 @@ export class TlsAcceptor {
 
   /** New certificates get a new server. It resumes no TLS session that the former authorities allowed. */
   #server(): Server {
-    const options = this.#tls.server;
+    const { server: options, trust } = this.#tls;
     if (this.#current?.options === options) return this.#current.server;
     // There are no SNI or ALPN callbacks, so no application code can throw within the handshake.
     const server = createServer(options);
-    server.on('secureConnection', (socket) => this.#onSecure(socket));
+    server.on('secureConnection', (socket) => {
+      recordTrust(socket, trust, { isAccepted: true });
+      this.#onSecure(socket);
+    });
     server.on('tlsClientError', (error, socket) => this.#onTlsError(error, socket));
     this.#current = { options, server };
     return server;

@@ -16,6 +16,7 @@ import { EndedLink } from '../sockets/ended-link.js';
 import type { ListenOptions } from '../sockets/listen-options.js';
 import { closed, OpenSockets } from '../sockets/open-sockets.js';
 import { ONE_NODE, refuseOption } from '../sockets/option-checks.js';
+import type { Trust } from '../sockets/peer-trust.js';
 import { hostNameOf, resolveName } from '../sockets/resolve.js';
 import { TlsAcceptor } from '../sockets/tls-acceptor.js';
 import { TcpLink } from './tcp-link.js';
@@ -39,6 +40,11 @@ export class TcpTransport implements Transport {
   /** For `renewTls`. */
   get tls(): CheckedTls | undefined {
     return this.#options.tls;
+  }
+
+  /** For `renewTls`. */
+  applyTrust(trust: Trust): void {
+    this.#sockets.applyTrust(trust);
   }
 
   get certificates(): Transport['certificates'] {

@@ -19,14 +19,20 @@ export interface DialSettings {
   readonly onSocket: (socket: Socket) => void;
 }
 
+interface Dialled {
+  readonly link: WsLink;
+  /** Of the sockets for a name's several addresses, the one that has connected. */
+  readonly socket: Socket;
+}
+
 /** @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`, `ERR_CLOSED`; the guard's or signal's error. */
-export async function dial(address: WsAddress, settings: DialSettings): Promise<WsLink> {
+export async function dial(address: WsAddress, settings: DialSettings): Promise<Dialled> {
   const { host, port } = address;
   const { name = host, signal } = settings;
   // If TLS is configured, no contact can turn it off.
   const tls = settings.tls ?? (address.tls ? systemTrust() : undefined);
   return connect({ host, name, port, tls }, settings, (socket) =>
-    upgrade(socket, { ...address, host: name }, signal),
+    upgrade(socket, { ...address, host: name }, signal).then((link) => ({ link, socket })),
   );
 }
 

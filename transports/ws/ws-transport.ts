@@ -6,6 +6,7 @@ import type { CheckedTls } from '../sockets/check-tls.js';
 import { EndedLink } from '../sockets/ended-link.js';
 import { closed, OpenSockets } from '../sockets/open-sockets.js';
 import { ONE_NODE, refuseOption } from '../sockets/option-checks.js';
+import type { Trust } from '../sockets/peer-trust.js';
 import { hostNameOf, resolveName } from '../sockets/resolve.js';
 import type { CheckedOptions } from './check-options.js';
 import { SharedServer } from './shared-server.js';
@@ -31,6 +32,11 @@ export class WsTransport implements Transport {
   /** For `renewTls`. */
   get tls(): CheckedTls | undefined {
     return this.#options.tls;
+  }
+
+  /** For `renewTls`. */
+  applyTrust(trust: Trust): void {
+    this.#sockets.applyTrust(trust);
   }
 
   get certificates(): Transport['certificates'] {
@@ -75,15 +81,11 @@ export class WsTransport implements Transport {
     const { dial } = await import('./dial.js');
     signal.throwIfAborted();
     this.#checkOpen();
-    let socket: Socket | undefined;
-    const onSocket = (opened: Socket) => {
-      socket = opened;
-      this.#sockets.add(opened);
-    };
+    const onSocket = (socket: Socket) => this.#sockets.add(socket);
     try {
       const settings = { signal, guard, name: hostNameOf(info), tls: this.#options.tls, onSocket };
-      const link = await dial(addressOf(info), settings);
-      if (socket) this.#sockets.carries(socket, link);
+      const { link, socket } = await dial(addressOf(info), settings);
+      this.#sockets.carries(socket, link);
       return link;
     } catch (error) {
       // Report that the transport closed, and not the socket error that this caused.
