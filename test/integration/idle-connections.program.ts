@@ -1,10 +1,14 @@
 // The parts of idle-connections.test.ts that need a process of their own. Each prints its result as JSON.
 
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { openSync, readdirSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { sizeOf } from '../support/size-of.js';
 import { SkippingRuntime } from '../support/skipping-runtime.js';
+import { until } from '../support/until.js';
 
 const runtime = new SkippingRuntime();
 const nodes: Disgover[] = [];
@@ -32,6 +36,17 @@ const dropConnections = (mark: number) =>
   nft(`flush chain ip firewall input
     add rule ip firewall input tcp flags syn / syn,ack ct mark set ${mark}
     add rule ip firewall input ct mark != ${mark} counter name dropped drop`);
+
+/** Returns how many it could open. */
+function openFiles(most: number): number {
+  for (let opened = 0; opened < most; opened++)
+    try {
+      openSync('/dev/null', 'r');
+    } catch {
+      return opened;
+    }
+  return most;
+}
 
 const parts = {
   async nat() {
@@ -64,17 +79,30 @@ const parts = {
     return { open: readdirSync('/proc/self/fd').length };
   },
 
+  /** Both ends of the clients need 150 descriptors, and 134 are free. */
+  async clients() {
+    await addIdleNodes(8);
+    const server = createServer((socket) => socket.write('hello')).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    openFiles(250 - readdirSync('/proc/self/fd').length);
+    let served = 0;
+    for (let i = 0; i < 75; i++) {
+      const client = connect((server.address() as AddressInfo).port, '127.0.0.1').on('error', () => {});
+      await new Promise((resolve) => client.once('data', () => resolve(served++)).once('close', resolve));
+    }
+    return { served };
+  },
+
+  async files() {
+    await addIdleNodes(4);
+    openFiles(300);
+    const sessions = () => Math.max(...nodes.map((node) => sizeOf(node, 'sessions')));
+    await until(() => sessions() === 0);
+    return { sessions: sessions() };
+  },
+
   /** The application takes all descriptors before any session has become idle. */
   async exhausted() {
-    const openFiles = (most: number) => {
-      for (let opened = 0; opened < most; opened++)
-        try {
-          openSync('/dev/null', 'r');
-        } catch {
-          return opened;
-        }
-      return most;
-    };
     openFiles(280);
     await addIdleNodes(2, 0);
     openFiles(1_000);

@@ -76,6 +76,16 @@ describe('idle connections over real sockets', function () {
     expect((await resultOf('exhausted')).freed).to.be.at.least(2);
   });
 
+  it("give way to a burst of the application's clients", async function () {
+    needs(this, 'namespaces');
+    expect(await resultOf('clients')).to.deep.include({ served: 75, smallestTable: 7 });
+  });
+
+  it("give way to the application's files", async function () {
+    needs(this, 'namespaces');
+    expect(await resultOf('files')).to.deep.include({ sessions: 0, smallestTable: 3 });
+  });
+
   it('close when an agent reloads its certificate authorities', async () => {
     const runtime = new SkippingRuntime();
     const optionsWith = (tls: object) => ({

@@ -1,74 +1,79 @@
 // The idle connections of all nodes in this thread. They only save dials, so they give way when descriptors get scarce.
 //
-// Invariant: above the budget, no socket becomes idle, and each new socket closes an idle one. So idle connections never
-// make a node run out of descriptors.
-import { readFileSync } from 'node:fs';
+// Invariant: whenever the process is seen to exceed its budget of descriptors, as many idle connections close. We look at
+// each socket that a node opens, and at each that any server of this thread accepts, because clients come in bursts.
+// Nothing reports the other users of descriptors, such as files and other threads, so we also look once a second. The
+// descriptors above the budget are the reserve for that second.
+import { channel } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
-import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { clearInterval, setInterval } from 'node:timers';
+import type { TLSSocket } from 'node:tls';
 import type { IdleLink } from '../../src/plugin.js';
 import { msUntil } from './certificates.js';
+import { descriptorLimit, descriptorOf, lowestFreeDescriptor } from './descriptors.js';
+import { nextTick } from './next-tick.js';
+import { chainOf } from './peer-trust.js';
 
 const BUDGET_SHARE = 2 / 3;
-/** Where the limit cannot be read. macOS allows at least 10,240. */
-const ASSUMED_LIMIT = 8_192;
 /** A machine also has only so many ports to dial from. */
 const MAX_BUDGET = 16_384;
-const MAX_CHAIN = 10;
+const CHECK_MS = 1_000;
 
 // The longest idle first. Bounded by the budget.
 const idleLinks = new Map<Socket, IdleLink>();
 const chainEnds = new WeakMap<Socket, readonly string[]>();
-let limit: number | undefined;
+/** Set while there are idle links. */
+let stopWatching: (() => void) | undefined;
 
 /** Implements `Link.setIdle` for a socket. */
 export function setIdle(socket: Socket, idle: IdleLink | undefined): void {
-  if (idle === undefined) return void idleLinks.delete(socket);
-  if (isOverBudget(socket) || expiresWithin(socket, idle.maxMs)) return idle.close();
+  if (idle === undefined) return forget(socket);
+  if (excessAt(descriptorOf(socket)) > 0 || expiresWithin(socket, idle.maxMs)) return idle.close();
   idleLinks.set(socket, idle);
+  stopWatching ??= watchDescriptors();
 }
 
-/** Closes the longest idle connection if a new socket exceeds the budget. */
+/** Closes the longest idle connections if a new socket exceeds the budget. */
 export function makeRoomFor(socket: Socket): void {
-  if (idleLinks.size > 0 && isOverBudget(socket)) idleLinks.values().next().value?.close();
+  if (idleLinks.size > 0) closeExcessAt(descriptorOf(socket));
 }
 
-/**
- * A socket gets the lowest free descriptor, so its number counts the open files of the whole process. Node.js does not
- * document that field, and Windows has none. Only idle sockets count then.
- */
-function isOverBudget(socket: Socket): boolean {
-  limit ??= descriptorLimit();
-  if (limit === undefined) return true;
-  const descriptor: number = Reflect.get(socket, '_handle')?.fd ?? 0;
-  return Math.max(descriptor, idleLinks.size) >= Math.min(BUDGET_SHARE * limit, MAX_BUDGET);
+function forget(socket: Socket): void {
+  idleLinks.delete(socket);
+  if (idleLinks.size > 0) return;
+  stopWatching?.();
+  stopWatching = undefined;
 }
 
-/** `undefined` if no descriptor is left even to read it. */
-function descriptorLimit(): number | undefined {
-  try {
-    const [, soft] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? [];
-    return Number(soft ?? ASSUMED_LIMIT);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    return code === 'EMFILE' || code === 'ENFILE' ? undefined : ASSUMED_LIMIT;
-  }
+/** Returns a function that stops it. */
+function watchDescriptors(): () => void {
+  const accepts = channel('net.server.socket');
+  // Later, because unsubscribing within a message would make the channel skip another subscriber.
+  const onAccepted = (message: unknown) =>
+    nextTick(() => makeRoomFor((message as { socket: Socket }).socket));
+  accepts.subscribe(onAccepted);
+  const timer = setInterval(() => closeExcessAt(lowestFreeDescriptor()), CHECK_MS).unref();
+  return () => {
+    accepts.unsubscribe(onAccepted);
+    clearInterval(timer);
+  };
+}
+
+function closeExcessAt(descriptor: number): void {
+  const excess = excessAt(descriptor);
+  if (excess > 0) for (const idle of [...idleLinks.values()].slice(0, excess)) idle.close();
+}
+
+/** By how many the descriptors up to this one exceed the budget. If its number is unknown, only idle sockets count. */
+function excessAt(descriptor: number): number {
+  const budget = Math.min(Math.floor(BUDGET_SHARE * descriptorLimit()), MAX_BUDGET);
+  return Math.max(descriptor, idleLinks.size) + 1 - budget;
 }
 
 /** Whether a certificate of the peer expires within that time. Only a new handshake would notice it. */
 function expiresWithin(socket: Socket, ms: number): boolean {
   if (!('encrypted' in socket)) return false;
-  const ends = chainEnds.get(socket) ?? endsOfChain(socket as TLSSocket);
+  const ends = chainEnds.get(socket) ?? chainOf(socket as TLSSocket).map(({ valid_to: end }) => end);
   chainEnds.set(socket, ends);
   return ends.some((end) => msUntil(end) < ms);
-}
-
-function endsOfChain(socket: TLSSocket): string[] {
-  const ends = new Set<string>();
-  let certificate: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
-  // A root is its own issuer.
-  for (let depth = 0; depth < MAX_CHAIN && certificate?.valid_to; depth++) {
-    ends.add(certificate.valid_to);
-    certificate = certificate.issuerCertificate;
-  }
-  return [...ends];
 }
