@@ -91,12 +91,15 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly selfLookup: { readonly listedBySeeds: readonly EncodedContact[] };
 }
 
+/** The proof of a connected peer's address is renewed this long before it expires. */
+const RENEWAL_MS = 5 * 60_000;
+
 export class Peers {
   /** Whether any peer has ever responded to us. */
   hasResponse = false;
   readonly #deps: PeersDeps;
   readonly #concurrentJoins: ConcurrentJoins;
-  // The sessions over which a peer has said that it is joining: at most limits.sessions.
+  // The sessions over which a peer has said that it is joining: at most `maxSessions`.
   readonly #joiners = new LazyMap<Session, ContactId>();
   #portsCheckedAt: number;
 
@@ -207,6 +210,29 @@ export class Peers {
       if (mayBeListed && routing.couldAdd(peer)) this.#offerToTable(session);
     }
     this.#checkPortsIfDue();
+    this.#renewExpiringAddresses();
+  }
+
+  /**
+   * A session that stays in use, such as one with a seed, never renews its peer's address by becoming idle. Nor would it
+   * end if the peer's port closed. So we ping that address before its proof expires, and no register has to wait for that.
+   */
+  #renewExpiringAddresses(): void {
+    const { pool, routing, self } = this.#deps;
+    if (self.isClientOnly) return;
+    let pings = 0;
+    for (const session of pool.active()) {
+      const peer = session.peer as EncodedContact;
+      for (const address of peer.addresses) {
+        const isExpiring =
+          routing.hasAnsweredAt(address, peer) && !routing.hasAnsweredAt(address, peer, RENEWAL_MS);
+        if (isExpiring && pings++ < limits.claimsAtOnce)
+          this.pingAt(address, peer).then(
+            () => routing.renewAddress(address, peer),
+            () => {},
+          );
+      }
+    }
   }
 
   /** Shows our nearest neighbours that their ports are open; see `PORT_CHECK_MS`. */

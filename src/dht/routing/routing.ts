@@ -322,11 +322,11 @@ export class Routing implements CheckedTable {
     return this.#lastNodeByAddress.get(addressKey(address))?.contact.id;
   }
 
-  /** Whether the node was the last to answer at the address, within the last hour. */
-  hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
+  /** Whether the node was the last to answer at the address, within the last hour less `marginMs`. */
+  hasAnsweredAt(address: TransportInfo, contact: EncodedContact, marginMs = 0): boolean {
     const lastNode = this.#lastNodeByAddress.get(addressKey(address));
     if (lastNode?.contact.id !== contact.id) return false;
-    return this.#deps.runtime.now() < lastNode.answeredAt + limits.registrationMs;
+    return this.#deps.runtime.now() + marginMs < lastNode.answeredAt + limits.registrationMs;
   }
 
   /** Extends `hasAnsweredAt`, if it is true. */

@@ -215,6 +215,41 @@ describe('idle sessions', () => {
   });
 });
 
+describe('a session that stays in use, as with a seed', () => {
+  function withSeed(story: (nodes: SimulatedGroup) => Promise<void>) {
+    const nodes = new SimulatedGroup(1, { secret: new Uint8Array(32).fill(1) });
+    const scenario = async () => {
+      for (const host of ['seed', 'peer']) {
+        const transport = hostAttested(memory({ network: nodes.network, host, port: 1 }));
+        await nodes.start(host, host === 'seed' ? [] : ['seed'], { transport });
+      }
+      await story(nodes);
+    };
+    return nodes.run(scenario, { maxMs: 24 * HOUR });
+  }
+
+  for (const minutes of [65, 125, 305])
+    it(`saves a register all dials after ${minutes} quiet minutes`, () =>
+      withSeed(async (nodes) => {
+        await nodes.runtime.sleep(minutes * MINUTE);
+        expect(await costOf(nodes, () => nodes.get('peer').register({ name: 'db' }))).to.include({
+          dials: 0,
+        });
+      }));
+
+  it('does not keep proving an address whose port has closed', () =>
+    withSeed(async (nodes) => {
+      const codes: string[] = [];
+      nodes.get('peer').on('registrationRefused', ({ code }) => codes.push(code));
+      await nodes.runtime.sleep(3 * MINUTE);
+      nodes.network.listeners.delete('peer:1');
+      await nodes.runtime.sleep(2 * HOUR);
+      await nodes.get('peer').register({ name: 'db' });
+      await nodes.runtime.sleep(MINUTE);
+      expect(codes).to.include('DIAL_FAILED');
+    }));
+});
+
 describe('an unused session', () => {
   for (const [sessionIdleMs, isOpen] of [
     [60_000, false],
