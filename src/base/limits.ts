@@ -183,6 +183,7 @@ export const limits = Object.freeze({
   forgersRemembered: 4_096,
 
   // Seeds
+  /** The seeds of one source that are in use at a time. The others replace those that fail. */
   seedsPerSource: 64,
   sources: 16,
   expectedNodes: 1_024,

@@ -58,6 +58,7 @@ export interface BootstrapReport {
   /** What to do if the node has not joined. */
   readonly hint?: string;
   readonly sources: readonly SourceReport[];
+  /** The seeds in use: at most 64 of each source. */
   readonly seeds: readonly SeedReport[];
 }
 

@@ -12,7 +12,10 @@ export type Seed = string | ContactArgument;
 
 /** The complete current list of seeds. Each update replaces the previous one. */
 export interface SeedUpdate {
-  /** Best first. Shuffle equal seeds, so that nodes do not all dial the same one. At most 64 are used. */
+  /**
+   * Best first. Shuffle equal seeds, so that nodes do not all dial the same one. Up to 10,000, of which 64 are in use at
+   * a time.
+   */
   readonly seeds: readonly Seed[];
   /** Entries that could not be read, such as `BAD_SEED: line 7: …`. The other seeds are still used. */
   readonly faults?: readonly DisgoverError[];
