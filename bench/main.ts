@@ -18,6 +18,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   dead: () => import('./dead/main.js'),
   start: () => import('./start/main.js'),
   dials: () => import('./dials/main.js'),
+  pages: () => import('./pages/main.js'),
   costs: () => import('./costs/main.js'),
   directory: () => import('./directory/main.js'),
   sets: () => import('./sets/main.js'),

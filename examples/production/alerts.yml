@@ -60,7 +60,7 @@ groups:
           summary: '{{ $labels.instance }} keeps restarting. See the end of its previous log.'
 
       - alert: DisgoverActorsStuck
-        expr: sum by (job, instance, condition) (disgover_conditions{condition=~"claimUndecided|deactivateHanging|storeFull|pledgesFull"}) > 0
+        expr: sum by (job, instance, condition) (disgover_conditions{condition=~"claimUndecided|deactivateHanging|storeFull|sessionsFull|pledgesFull"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations:

@@ -28,11 +28,16 @@ const sources: Readonly<Record<string, (deps: AgentDeps) => readonly Finding[]>>
     certificates().map((end) => ofCertificate(end, wallClock(runtime))),
   disk: ({ diskSpace }) => [[ofDisk(diskSpace())]],
   name: ({ cluster }) => ofNames(cluster),
+  sessions: ({ node }) =>
+    node
+      .snapshot()
+      .warnings.filter(({ condition }) => condition === 'sessionsFull')
+      .map(({ message }) => [message.replace('maxSessions', 'max_sessions')]),
 };
 
 export const WARNING_KINDS = Object.keys(sources);
-/** Reloads and services log their own warnings, as soon as they begin or end. */
-const POLLED_KINDS = WARNING_KINDS.filter((kind) => kind !== 'reload' && kind !== 'services');
+/** Reloads, services and the node log their own warnings, as soon as they begin or end. */
+const POLLED_KINDS = WARNING_KINDS.filter((kind) => !['reload', 'services', 'sessions'].includes(kind));
 
 export function warningsOf(deps: AgentDeps): readonly AgentWarning[] {
   return [...bySubject(deps, WARNING_KINDS).values()];

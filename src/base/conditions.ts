@@ -18,6 +18,7 @@ export type ConditionName =
   | 'claimUndecided'
   | 'takeover'
   | 'storeFull'
+  | 'sessionsFull'
   | 'registrationRefused'
   | 'certificateExpiring'
   | 'actorFailing'

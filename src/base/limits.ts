@@ -48,7 +48,10 @@ export const limits = Object.freeze({
   frameMs: 10_000,
   idleMs: 60_000,
   idleMostMs: 86_400_000,
+  /** The default of the option `maxSessions`, and its range. */
   sessions: 512,
+  sessionsLeast: 128,
+  sessionsMost: 65_536,
   unprovedSessions: 64,
   dials: 32,
   /** The delay before a peer's next address is dialled in parallel (RFC 8305's connection attempt delay). */
@@ -159,6 +162,7 @@ export const limits = Object.freeze({
 
   // Relays, which forward PINGs to a node that cannot be dialled
   relays: 3,
+  /** It grows in proportion if `maxSessions` is raised. */
   relayedIds: 10_000,
   relayedIdsPerSession: 1_000,
   relayKeepAliveMs: 20_000,

@@ -200,6 +200,12 @@ export interface DisgoverOptions {
   readonly sessionIdleMs?: number;
 
   /**
+   * The most connections to peers, from 128 to 65536. Raise it on a node that serves many web pages or other client-only
+   * nodes, because each of them keeps a session open. Default: 512.
+   */
+  readonly maxSessions?: number;
+
+  /**
    * Whether `close` withdraws the node's registrations. With false they stay
    * findable until they expire, which suits a host that restarts at once. Default: true.
    */
@@ -248,6 +254,7 @@ export interface ResolvedOptions {
   readonly hintBytes: number;
   readonly refreshMs: number;
   readonly sessionIdleMs: number | undefined;
+  readonly maxSessions: number;
   readonly withdrawOnClose: boolean;
   readonly logger: Logger;
   /** Whether the application gave a logger. */
@@ -282,6 +289,7 @@ const OPTION_NAMES = [
   'hintBytes',
   'refreshMs',
   'sessionIdleMs',
+  'maxSessions',
   'withdrawOnClose',
   'logger',
   'metrics',
@@ -374,16 +382,18 @@ function resolveTuning(options: DisgoverOptions) {
     hintBytes = isPage ? 0 : limits.hintBytes,
     refreshMs = limits.refreshMs,
     sessionIdleMs,
+    maxSessions = limits.sessions,
   } = options;
   checkInteger('k', k, 1, limits.contactsInReply);
   checkInteger('concurrency', concurrency, 1, k);
   checkInteger('replicas', replicas, 1, k);
   checkInteger('heldBytes', heldBytes, limits.frameBytes, limits.heldBytesMost);
   checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
+  checkInteger('maxSessions', maxSessions, limits.sessionsLeast, limits.sessionsMost);
   checkDuration('refreshMs', refreshMs, limits.refreshLeastMs, limits.refreshMostMs);
   if (sessionIdleMs !== undefined)
     checkDuration('sessionIdleMs', sessionIdleMs, limits.idleMs, limits.idleMostMs);
-  return { k, replicas, heldBytes, alpha: concurrency, hintBytes, refreshMs, sessionIdleMs };
+  return { k, replicas, heldBytes, alpha: concurrency, hintBytes, refreshMs, sessionIdleMs, maxSessions };
 }
 
 function checkGroupName(group: unknown): void {

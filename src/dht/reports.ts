@@ -153,6 +153,15 @@ export class Reports implements Reporter {
     this.events.emit('registrationRefused', event);
   }
 
+  sessionsFull(maxSessions: number): void {
+    const detail = `this node has no room for more than ${maxSessions} sessions, so finds may miss its client-only peers: raise maxSessions`;
+    this.raise({
+      name: 'sessionsFull',
+      warning: new DisgoverError('TOO_MANY_SESSIONS', detail),
+      isLoud: true,
+    });
+  }
+
   arbiterFault(fault: ArbiterFault): void {
     const { code, detail, candidate } = fault;
     this.count('arbiterFault', code);

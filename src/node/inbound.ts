@@ -51,6 +51,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
     now: () => runtime.now(),
     alarms,
     idleMs: options.sessionIdleMs,
+    maxSessions: options.maxSessions,
     admit: options.admit,
     extensions,
     roundTrip,
@@ -93,6 +94,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
       extensions.closed(session);
     },
     onRefused: (session, refusal, by) => reports.refused(session.remote, refusal, by),
+    onFull: () => reports.sessionsFull(options.maxSessions),
     onError: (error) => reports.fault(error),
   };
 }

@@ -44,6 +44,20 @@ describe('an agent logs the end of a warning', () => {
 
 describe('an agent warns', () => {
   it(
+    'of a node that is full, and names the key to raise',
+    story(async ({ a }) => {
+      const warnings = [
+        { condition: 'isolated' },
+        { condition: 'sessionsFull', message: 'raise maxSessions' },
+      ];
+      const node = { snapshot: () => ({ warnings }) };
+      expect(warningsOf(Object.assign(Object.create(a.agent), { node }))).to.deep.equal([
+        { kind: 'sessions', message: 'raise max_sessions' },
+      ]);
+    }),
+  );
+
+  it(
     'of two members with one name, in its health, its metrics and its log',
     story(async ({ world, a, sleep }) => {
       await world.add('agent', { name: 'North' });

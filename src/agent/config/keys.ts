@@ -212,6 +212,14 @@ export const keys = {
     default: `\`${limits.heldBytes}\``,
     example: String(limits.heldBytes * 4),
   }),
+  max_sessions: one(integer(limits.sessionsLeast, limits.sessionsMost), {
+    flag: '--max-sessions <number>',
+    option: 'node.maxSessions',
+    commands: 'node',
+    about: 'Maximum number of connections to other nodes. Each web page that runs a node needs one.',
+    default: `\`${limits.sessions}\``,
+    example: '4096',
+  }),
   arbiter: one(arbiter, {
     flag: '--arbiter <arbiter>',
     commands: 'all',

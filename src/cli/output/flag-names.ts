@@ -11,6 +11,7 @@ export function inFlags(message: string): string {
   return renameOptions(message, flagOf)
     .text.replace(/^(BAD_OPTION: )group\b/, '$1--group')
     .replace(/(?<= )heldBytes\b/, '--held-bytes')
+    .replace(/(?<= )maxSessions\b/, '--max-sessions')
     .replace(/(?<= maxLeaseMs: )\d+/g, (ms) => `${Number(ms) / 1_000}s`)
     .replace(/(?<= )maxLeaseMs\b/g, '--max-lease')
     .replace('join the cluster, or ask an agent', 'use --agent, or another --group for a claim')

@@ -69,7 +69,7 @@ const HANDSHAKE_POLL_MS = 16;
 export class ShareSender {
   readonly #deps: ShareSenderDeps;
   readonly #holdings: Holdings;
-  // One entry per session, so at most limits.sessions.
+  // One entry per session, so at most `maxSessions`.
   readonly #newcomers = new LazyMap<Session, Newcomer>();
   #isScanning = false;
 

@@ -38,7 +38,7 @@ export class RelayService {
     const { runtime } = deps.options;
     this.#arbitration = arbitration;
     this.#alarms = alarms;
-    this.hosts = new RelayedHosts(self.contact.id, () => runtime.now());
+    this.hosts = new RelayedHosts(self.contact.id, () => runtime.now(), deps.options.maxSessions);
     this.finds = new FindsForOthers((id, options, signal) => findForOtherNode(id, options, signal, deps));
     this.#forwarder = new Forwarder({
       now: () => runtime.now(),

@@ -26,20 +26,22 @@ const MAX_PROCESSES_PER_KEY = 4;
 const UNDECIDED: HostAnswer = Object.freeze({ confirmation: { stamp: 0, isStarting: true } });
 
 export class RelayedHosts {
+  readonly maxIds: number;
   readonly #now: () => number;
   readonly #ownId: ContactId;
-  // The host of each relayed id. Above limits.relayedIds entries, the host with the most ids loses its oldest
+  // The host of each relayed id. Above `maxIds` entries, the host with the most ids loses its oldest
   // id.
   readonly #routes = new LazyMap<ContactId, RelayedHost>();
-  // The ids of each session, oldest first. At most limits.sessions sets of limits.relayedIdsPerSession ids.
+  // The ids of each session, oldest first. At most `maxSessions` sets of limits.relayedIdsPerSession ids.
   readonly #idsBySession = new LazyMap<Session, Set<ContactId>>();
-  // The sessions of each key, latest first, even if its ids are routed to another host. At most limits.sessions.
+  // The sessions of each key, latest first, even if its ids are routed to another host. At most `maxSessions`.
   readonly #sessionsOfHost = new LazyMap<ContactId, readonly Session[]>();
   readonly #silentSince = new WeakMap<Session, number>();
-  // PINGs in flight per requester. At most limits.sessions entries, each up to limits.requestsInFlightPerPeer.
+  // PINGs in flight per requester. At most `maxSessions` entries, each up to limits.requestsInFlightPerPeer.
   readonly #pingsInFlight = new LazyMap<Session, number>();
 
-  constructor(ownId: ContactId, now: () => number) {
+  constructor(ownId: ContactId, now: () => number, maxSessions: number = limits.sessions) {
+    this.maxIds = Math.floor(limits.relayedIds * Math.max(1, maxSessions / limits.sessions));
     this.#now = now;
     this.#ownId = ownId;
   }
@@ -96,7 +98,7 @@ export class RelayedHosts {
     }
     this.#idsBySession.set(session, ids.add(id));
     this.#routes.set(id, { session, contact });
-    if (this.#routes.size > limits.relayedIds) this.#evictFromLargestHost();
+    if (this.#routes.size > this.maxIds) this.#evictFromLargestHost();
   }
 
   get(id: ContactId): RelayedHost | undefined {

@@ -39,10 +39,10 @@ const CONNECTING_MS = 2 * limits.handshakeMs;
 
 export class IdleSessions {
   readonly #host: SessionHost;
-  // In the order in which they became idle. Bounded by limits.sessions.
+  // In the order in which they became idle. Bounded by `maxSessions`.
   readonly #sessions = new Set<Session>();
   #dialledAt: number;
-  /** Sessions that have started before this time may rely on a former secret or certificate authority. */
+  /** Sessions that have started before this time may rely on a former secret. */
   #trustedFrom = Number.NEGATIVE_INFINITY;
 
   constructor(host: SessionHost) {

@@ -28,7 +28,8 @@ export class SessionPool {
   readonly idle: IdleSessions;
   readonly #host: SessionHost;
   readonly #dialler: Dialler;
-  // The sessions that are not idle, even in the handshake. limits.sessions bounds all sessions and the maps (see #makeRoomFor).
+  readonly #maxSessions: number;
+  // The sessions that are not idle, even in the handshake. `maxSessions` bounds all sessions and the maps (see #makeRoomFor).
   readonly #active = new Set<Session>();
   // Accepted sessions whose peer has not proved its id yet. Bounded by limits.unprovedSessions.
   readonly #unproved = new Set<Session>();
@@ -58,6 +59,7 @@ export class SessionPool {
       onIdleChanged: (session) => this.#onIdleChanged(session, host),
       onClosed: (session) => this.#onClosed(session, host),
     };
+    this.#maxSessions = host.maxSessions ?? limits.sessions;
     this.idle = new IdleSessions(host);
     this.#dialler = new Dialler({
       transports,
@@ -217,7 +219,7 @@ export class SessionPool {
     this.#start(session);
     // `ERR_BUSY` does not count against the peer.
     if (session.endedBy?.code === 'TOO_MANY_SESSIONS')
-      throw new DisgoverError('BUSY', `${limits.sessions} sessions, all with requests in flight`);
+      throw new DisgoverError('BUSY', `${this.#maxSessions} sessions, all with requests in flight`);
     return session;
   }
 
@@ -297,7 +299,7 @@ export class SessionPool {
    * one closes. Otherwise peers could exceed the limit by keeping relayed requests in flight.
    */
   #makeRoomFor(newcomer: Session): void {
-    if (this.size <= limits.sessions) return;
+    if (this.size <= this.#maxSessions) return;
     const [longestIdle] = this.idle.all;
     if (longestIdle !== undefined) return longestIdle.closeIdle();
     const others = [...this.#active].filter((session) => session !== newcomer);
@@ -305,7 +307,9 @@ export class SessionPool {
     // Our own dial has priority over an accepted session.
     const accepted = newcomer.isDialled ? others.filter(({ isDialled }) => !isDialled) : [];
     const evicted = leastRecentlyUsed(quiet) ?? leastRecentlyUsed(accepted) ?? newcomer;
-    evicted.close('TOO_MANY_SESSIONS', `more than ${limits.sessions}`);
+    // A quiet peer that listens is simply dialled again when it is needed.
+    if (quiet.length === 0 || evicted.peer?.addresses.length === 0) this.#host.onFull?.();
+    evicted.close('TOO_MANY_SESSIONS', `more than ${this.#maxSessions}`);
   }
 
   /** Sets one alarm for the time when the least recently used session becomes idle. */

@@ -61,6 +61,8 @@ export interface SessionHost {
   readonly handshake: HandshakeContext;
   /** How long an unused session stays open. Default: see `IdleSessions`. */
   readonly idleMs?: number | undefined;
+  /** Default: limits.sessions. */
+  readonly maxSessions?: number;
   /** Default: every peer that completes the handshake is admitted. */
   readonly admit?: Admit | undefined;
   /** Whether to accept one more link from this address. Default: always. */
@@ -79,6 +81,8 @@ export interface SessionHost {
   /** The session's `isIdle` has changed. */
   readonly onIdleChanged?: (session: Session) => void;
   readonly onClosed: (session: Session) => void;
+  /** `maxSessions` has ended a session that was needed. */
+  readonly onFull?: () => void;
   /** Reports a bug of this node or of a plugin. */
   readonly onError: (error: unknown) => void;
 }

@@ -72,13 +72,11 @@ for (const transport of [tcp, ws])
         if (!isInHandshake) renew();
         links.get(other)?.send(Uint8Array.of(1));
         return await new Promise((resolve) =>
-          links
-            .get(own)
-            ?.open({
-              onFrame: () => resolve('open'),
-              onPartialFrame() {},
-              onClose: (reason) => resolve(reason?.code),
-            }),
+          links.get(own)?.open({
+            onFrame: () => resolve('open'),
+            onPartialFrame() {},
+            onClose: (reason) => resolve(reason?.code),
+          }),
         );
       } finally {
         proxy.close();
