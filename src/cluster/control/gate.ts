@@ -13,7 +13,7 @@ const GRACE_MS = 60_000;
 /** How long a trusted peer counts as a member without being admitted. */
 export const TRUST_MS = 15_000;
 /** Twice as many as there can be sessions. */
-const MAX_PEERS = 2 * limits.sessions;
+const MAX_PEERS = 2 * limits.sessionsMost;
 
 export interface GateDeps {
   readonly own: ContactId;
