@@ -4,14 +4,22 @@ import type { RequestListener, ServerOptions } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { checkTls } from '../../../transports/sockets/check-tls.js';
+import { isStillTrusted, recordTrust, type Trust } from '../../../transports/sockets/peer-trust.js';
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import type { Connections } from './guards/connections.js';
 import type { LogRefusal } from './guards/over-limit.js';
 
+export interface SecureServer {
+  readonly server: Server;
+  /** Takes new certificates, and closes the connections of clients that they no longer allow. */
+  renew(settings: ReturnType<typeof serverTls>): void;
+}
+
 /** @throws as `checkTls`. */
 export function serverTls(tls: TlsOptions) {
+  const { server, trust } = checkTls('http', tls, { listens: true });
   // Unlike the nodes of links, many clients still lack TLS 1.3.
-  return { ...checkTls('http', tls, { listens: true }).server, minVersion: 'TLSv1.2' } as const;
+  return { context: { ...server, minVersion: 'TLSv1.2' } as const, trust };
 }
 
 /** The demand for certificates of clients changes only at a restart. Until then, its authority stays too. */
@@ -27,23 +35,29 @@ export function createSecureServer(
   handle: RequestListener,
   connections: Connections,
   logRefusal: LogRefusal,
-): Server {
-  // Bounded by the connections.
-  const handshakes = new Map<string, Socket>();
+): SecureServer {
+  let settings = serverTls(tls);
+  // Both bounded by the connections.
+  const handshakes = new Map<string, { readonly socket: Socket; readonly trust: Trust }>();
+  const clients = new Set<Socket>();
+  const closeIfUntrusted = (client: Socket) => isStillTrusted(client, settings.trust) || client.destroy();
   const keyOf = ({ remoteAddress, remotePort, localAddress }: Socket) =>
     `${remoteAddress} ${remotePort} ${localAddress}`;
-  const server = createServer({ ...options, ...serverTls(tls) }, handle);
+  const server = createServer({ ...options, ...settings.context }, handle);
   server.on('connection', (duplex) => {
     const [socket, key] = [duplex as Socket, keyOf(duplex as Socket)];
-    handshakes.set(key, socket);
-    socket.once('close', () => handshakes.get(key) === socket && handshakes.delete(key));
+    handshakes.set(key, { socket, trust: settings.trust });
+    socket.once('close', () => handshakes.get(key)?.socket === socket && handshakes.delete(key));
   });
   server.prependListener('secureConnection', (secure) => {
-    const socket = handshakes.get(keyOf(secure));
+    const { socket, trust = settings.trust } = handshakes.get(keyOf(secure)) ?? {};
     handshakes.delete(keyOf(secure));
     if (socket !== undefined) connections.move(socket, secure);
     secure.allowHalfOpen = true;
+    recordTrust(secure, trust, { isAccepted: true });
+    clients.add(secure.once('close', () => clients.delete(secure)));
   });
+  server.on('secureConnection', closeIfUntrusted);
   server.prependListener(
     'tlsClientError',
     ({ code }: NodeJS.ErrnoException, { authorizationError, remoteAddress }) => {
@@ -53,5 +67,10 @@ export function createSecureServer(
       logRefusal({ code: 'TLS_FAILED', detail, setting }, remoteAddress);
     },
   );
-  return server;
+  const renew: SecureServer['renew'] = (renewed) => {
+    server.setSecureContext(renewed.context);
+    settings = renewed;
+    for (const client of clients) closeIfUntrusted(client);
+  };
+  return { server, renew };
 }

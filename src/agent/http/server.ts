@@ -70,7 +70,7 @@ export async function serveHttp(deps: AgentDeps, options: HttpOptions): Promise<
   };
   let { tls } = options;
   const secure = tls && createSecureServer(tls, serverOptions, handle, connections, logRefusal);
-  const server: Server = secure ?? createServer(serverOptions, handle);
+  const server: Server = secure?.server ?? createServer(serverOptions, handle);
   limit(server, current);
   // A client that has closed its sending side still gets its response (RFC 9112 §9.6).
   Object.assign(server, { httpAllowHalfOpen: true });
@@ -109,9 +109,9 @@ export async function serveHttp(deps: AgentDeps, options: HttpOptions): Promise<
     reload: (changed) => {
       const next = limitsOf(changed);
       const renewed = tls && changed.tls && renewalOf(tls, changed.tls);
-      const context = renewed && serverTls(renewed);
+      const settings = renewed && serverTls(renewed);
       guard = guardOf({ ...changed, host, port }, next);
-      if (context) secure?.setSecureContext(context);
+      if (settings) secure?.renew(settings);
       tls = renewed ?? tls;
       current = next;
       limit(server, current);

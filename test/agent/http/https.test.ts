@@ -44,6 +44,29 @@ describe('an agent with HTTPS', () => {
       await expectCode(clientOf(agent).health(), 'ERR_AGENT_NOT_RUNNING');
     }));
 
+  it("ends a client's watch when a reload removes its authority, and not before", () =>
+    served({ tls: mutualTls }, async (agent) => {
+      const reload = (authorities: string) =>
+        agent.reload({
+          node: { transport: [] },
+          http: { ...address, tls: { ...mutualTls, ca: authorities } },
+        });
+      const socket = connectTls({ socket: socketTo(agent), host: address.host, ca, ...pair('client') });
+      let received = '';
+      socket
+        .on('error', () => {})
+        .on('data', (chunk) => {
+          received += chunk;
+        });
+      socket.write('GET /v1/watch HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n');
+      await until(() => received.includes('200 OK'));
+      await reload(ca + pem('issuing-ca.crt'));
+      await agent.node.register({ name: 'printer' });
+      await until(() => received.includes('printer'));
+      await reload(pem('issuing-ca.crt'));
+      await until(() => socket.destroyed);
+    }));
+
   it('takes a new certificate while the demand for those of clients waits for a restart', () =>
     served({ tls: pair('other') }, async (agent) => {
       await agent.reload({ node: { transport: [] }, http: { ...address, tls: mutualTls } });
