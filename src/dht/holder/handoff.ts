@@ -51,6 +51,12 @@ import { SetRepair, type SetRepairDeps } from './set-repair.js';
 import { Share, type ShareDeps } from './share.js';
 import { ShareSender, type ShareSenderDeps } from './share-sender.js';
 
+/**
+ * A closing node tells all nodes of a table up to this size. One that misses the goodbye goes on listing the node, and if its
+ * address does not refuse connections, every newcomer then counts it as an unresponsive holder.
+ */
+const SMALL_TABLE = 3 * NEIGHBOURS_TO_NOTIFY;
+
 /** Some of these are still undefined while `Handoff` is constructed, because `Engine` creates them later. */
 export interface HandoffDeps
   extends ReconcilerDeps,
@@ -259,7 +265,15 @@ export class Handoff {
     if (self.isClientOnly || !hasNeighbours) return restOfClose;
     if (this.#holdings.size === 0 && restOfClose === undefined) return undefined;
     this.#departure = new Departure(this.#deps, this.#holdings, this.setRepair, newcomers, patience);
-    return this.#departure.run(restOfClose ?? Promise.resolve());
+    const known = new Set(Array.from(routing.contacts(), ({ id }) => id));
+    return this.#departure.run(restOfClose ?? Promise.resolve()).then(() => this.#greetAllBut(known));
+  }
+
+  /** A node that has met us during the handoff may have closed its session again, and would miss the goodbye. */
+  #greetAllBut(known: ReadonlySet<ContactId>): Promise<unknown> | undefined {
+    const { routing, pool, client } = this.#deps;
+    const nodes = [...routing.contacts()].filter((node) => !known.has(node.id) && !pool.getActive(node));
+    return this.#awaitGreetings(nodes.map((node) => client.ping(node, node.idBytes)));
   }
 
   /**
@@ -269,16 +283,20 @@ export class Handoff {
    * @returns `undefined` if there is nothing to send.
    */
   greetNeighbours(hasHosted: boolean): Promise<unknown> | undefined {
-    const { alarms, self, routing, client } = this.#deps;
+    const { self, routing, client } = this.#deps;
     if (this.#isShortLivedClient() && !hasHosted) return undefined;
     // A client-only node is in nobody's routing table, so nobody needs to know that it closes.
     if (self.isClientOnly || routing.size === 0) return undefined;
     const nodes = this.#nodesToContactBeforeClose(hasHosted);
-    if (nodes.length === 0) return undefined;
     const requests = nodes.map((node) =>
       hasHosted ? this.#withdrawAllFrom(node) : client.ping(node, node.idBytes),
     );
-    return Promise.race([Promise.allSettled(requests), alarms.sleep(times.closeSilenceMs)]);
+    return this.#awaitGreetings(requests);
+  }
+
+  #awaitGreetings(requests: readonly Promise<unknown>[]): Promise<unknown> | undefined {
+    if (requests.length === 0) return undefined;
+    return Promise.race([Promise.allSettled(requests), this.#deps.alarms.sleep(times.closeSilenceMs)]);
   }
 
   #isShortLivedClient(): boolean {
@@ -291,7 +309,7 @@ export class Handoff {
     const listed = routing.closest(self.contact.key, routing.size).filter((node, rank) => {
       // A connected node learns of the close anyway. It needs a request only to drop our registrations.
       const isConnected = pool.getActive(node) !== undefined;
-      return isConnected ? mustWithdraw : rank < NEIGHBOURS_TO_NOTIFY;
+      return isConnected ? mustWithdraw : rank < NEIGHBOURS_TO_NOTIFY || routing.size <= SMALL_TABLE;
     });
     if (!mustWithdraw) return listed;
     // A newcomer may have fetched and confirmed our contacts, over a visit too, before we have verified its address.

@@ -7,7 +7,6 @@
 
 import { type Actors, actors } from '../../../src/actors/index.js';
 import { Reachability } from '../../../src/actors/reachability/reachability.js';
-import { NEIGHBOURS_TO_NOTIFY } from '../../../src/dht/holder/departure.js';
 import { type Contact, type Disgover, idOf } from '../../../src/index.js';
 import type { SimulatedProcess } from '../../../src/testing/index.js';
 import { type Choose, chooser } from '../../support/choose.js';
@@ -172,19 +171,9 @@ export class ActorScene extends Scene<ActorHistory, Host> {
   checkNoWarnings(): void {
     for (const { node, address } of this.serving)
       for (const { code, condition, message } of node.snapshot().warnings) {
-        const isExpected =
-          code === 'ERR_ACTOR_FAILED' ||
-          condition === 'seedFailing' ||
-          (condition === 'peerUnresponsive' && this.#mayHaveMissedGoodbye(message));
+        const isExpected = code === 'ERR_ACTOR_FAILED' || condition === 'seedFailing';
         this.check(isExpected, `a healthy group warns of ${condition ?? code}`, `${address}: ${message}`);
       }
-  }
-
-  /** A closing node notifies only its neighbours. If its port does not refuse connections, it looks silent to the others. */
-  #mayHaveMissedGoodbye(warning: string): boolean {
-    const { nodes, conditions } = this.history;
-    if (nodes <= NEIGHBOURS_TO_NOTIFY || conditions?.closedPorts === 'refused') return false;
-    return !this.serving.some(({ address }) => warning.includes(`//${address}:`));
   }
 
   check(isRight: boolean, kind: string, detail: string): void {

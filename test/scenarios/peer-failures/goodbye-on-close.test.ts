@@ -36,6 +36,22 @@ describe('a node that closes', () => {
       });
     });
 
+  it('leaves the routing tables of all 29 other nodes, even of those that are not its neighbours @slow', async () => {
+    const nodes = grown(ID_OF_KEY);
+    await nodes.run(async () => {
+      const others = [await nodes.start('seed', [])];
+      while (others.length < 29) others.push(await nodes.start(`node-${others.length}`, ['seed']));
+      const last = await nodes.start('last', ['seed']);
+      await nodes.runtime.sleep(3 * limits.idleMs);
+      const listing = () =>
+        others.filter(({ routing }) => routing.contacts().some(({ id }) => id === last.id));
+      expect(listing()).to.have.length(29);
+      await last.close();
+      await nodes.runtime.sleep(SOON_MS);
+      expect(listing()).to.have.length(0);
+    });
+  });
+
   it('leaves the routing tables also if it has only joined', async () => {
     const nodes = grown();
     await nodes.run(async () => {
