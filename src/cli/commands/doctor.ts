@@ -1,7 +1,9 @@
 // `disgover doctor`: explains why a node joins or does not join.
 
+import { setTimeout } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { DisgoverError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
 import type { AgentClient, Control, Health } from '../../client/index.js';
 import { type Pass, readPasses } from '../../cluster/control/passes.js';
 import type { Twin } from '../../cluster/index.js';
@@ -39,6 +41,9 @@ to join; 77 if all seeds that fail refuse it, or if it waits for admission by a
 control plane, or for another process with its key; 76 if the seeds speak another
 protocol; 69 if none responds, or if the agent cannot write its data.
 `;
+
+const PAUSE_MS = 50;
+const UNTRIED_HINT = 'there was no time to try all seeds: raise --timeout';
 
 export function define(command: Command, context: Context): void {
   const { output } = context;
@@ -96,15 +101,26 @@ async function reportOfAgent(agent: AgentClient, call: Call): Promise<Examinatio
 
 async function examine(node: Disgover, { signal, timeoutMs }: Call): Promise<Examination> {
   const passes = readPasses(node);
+  const deadline = bounded(signal, timeoutMs, 'not all seeds have responded');
   try {
-    await node.bootstrap.retry({ signal: bounded(signal, timeoutMs, 'not all seeds have responded') });
+    // One round may not get through a long list.
+    do await node.bootstrap.retry({ signal: deadline });
+    while (hasUntriedSeeds(node.bootstrap.explain()) && (await setTimeout(PAUSE_MS, !deadline.aborted)));
   } catch (error) {
     // At a time-out, the report shows the remaining seeds as `asked`.
     if (!(error instanceof DisgoverError) || error.code !== 'ERR_TIMEOUT') throw error;
   }
-  const report = node.bootstrap.explain();
+  const explained = node.bootstrap.explain();
+  const report = hasUntriedSeeds(explained) ? { ...explained, hint: UNTRIED_HINT } : explained;
   const control: ControlState = { state: passes.size === 0 ? 'none' : 'guest' };
   return examination(report, control, [...node.snapshot().warnings, ...islandsOf(report, passes)]);
+}
+
+function hasUntriedSeeds({ state, seeds, sources }: BootstrapReport): boolean {
+  const hasSpares = sources.some((source) => (source.seeds ?? 0) > limits.seedsPerSource);
+  return (
+    state !== 'joined' && hasSpares && seeds.some((seed) => seed.state !== 'self' && seed.fault === undefined)
+  );
 }
 
 /** Warns if the seeds belong to separate clusters. Nodes that join one of them never find the others. */
