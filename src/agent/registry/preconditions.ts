@@ -75,19 +75,21 @@ export class Preconditions {
     put: Put | undefined,
   ): RegistrationRecord | undefined {
     const { rivals } = this.#deps;
-    if (held.handle === record?.handle) return record;
-    if (record !== undefined && !this.#replacesRecord(held, record)) throw superseded('this agent');
+    const isOwn = held.handle === record?.handle;
+    // A late put from before a demotion has the place of the former primary.
+    if (isOwn && !(put && record.isStandby && !held.isStandby && !put.isStandby)) return record;
+    if (record !== undefined && !isOwn && !this.#replacesRecord(held, record)) throw superseded('this agent');
     const rows = held.isStandby || (isFirst(held) && put?.isStandby) ? [] : rivals.primariesOf(id);
     const successor = rows.find((row) => !this.#replacesRow(held, row, put));
     if (successor !== undefined) throw superseded(rivals.hostOf(successor));
     // A first put changes its predecessor's record, as a put without a handle does.
-    return put !== undefined && isFirst(held) ? record : undefined;
+    return isOwn || (put !== undefined && isFirst(held)) ? record : undefined;
   }
 
   /** An earlier record may come from a backup, or from a replaced process that has registered again. */
   #replacesRecord(held: Handle, record: RegistrationRecord): boolean {
     if (isFirst(held)) return held.handle > record.handle;
-    return this.#deps.stamps.follows(held.handle, record.handle) && (record.isStandby || !held.isStandby);
+    return this.#deps.stamps.follows(held.handle, record.handle);
   }
 
   /** The row of a program has no stamp. Only a first put replaces it. */

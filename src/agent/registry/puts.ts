@@ -246,11 +246,9 @@ export class Puts {
     const isStandby = standby || undefined;
     const isNew = this.#rivals.current(id, before) === undefined;
     const digest = digestOf(given);
-    if (isStandby && before && !before.isStandby && before.digest !== digest && !isKnownClient)
-      throw new DisgoverError('REVISION_CONFLICT', 'this agent has the primary: give the standby to another');
+    if (isStandby && (!isKnownClient || isReturning)) this.#checkNoPrimary(id, digest, isReturning);
     // Clients repeat a registration to renew it. A new version each time would cause traffic to all members.
-    const isRepeated =
-      before?.digest === digest && (isStandby || !this.#rivals.winnerOver({ ...before, isStandby }));
+    const isRepeated = before?.digest === digest && (isStandby || this.#winsAsItIs(before));
     // A standby and a declared service replace the record, whatever the arbiter prefers.
     const incumbent = isStandby || isDeclared ? undefined : before;
     const contact = before && isRepeated ? before.contact : this.#versionOf(given, incumbent, foundSet);
@@ -342,6 +340,21 @@ export class Puts {
     if (contains(kept.contact, { ...given, transport: kept.contact.transport }) || this.#rivals.isPart(kept))
       return before.contact;
     throw conflictWith(kept.contact);
+  }
+
+  /** A standby replaces no other contact. One that registers again retries, because the primary is earlier and may end. */
+  #checkNoPrimary(id: ContactId, digest: number, isReturning: boolean): void {
+    const record = this.#preconditions.check(id, {});
+    if (record === undefined || record.isStandby || record.digest === digest) return;
+    if (isReturning)
+      throw new DisgoverError('BUSY', 'this agent has an earlier primary: retry when it has ended');
+    throw new DisgoverError('REVISION_CONFLICT', 'this agent has the primary: give the standby to another');
+  }
+
+  /** Whether the record needs no new version to be the primary, even against the rows of stopped agents. */
+  #winsAsItIs(record: RegistrationRecord): boolean {
+    if (this.#rivals.winnerOver({ ...record, isStandby: undefined })) return false;
+    return this.#rivals.of(record.contact).every((rival) => this.#wins(record.contact, rival));
   }
 
   #wins(contact: EncodedContact, rival: Listing): boolean {

@@ -72,16 +72,18 @@ describe('a handle', () => {
       );
 
   it(
-    'of a standby does not replace an earlier primary that has registered again',
+    'of a standby waits for an earlier primary that has registered again',
     story(async ({ a, sleep }) => {
       const primary = handleOf(await put(a, 'api', { data: 1, ttl: 10 }));
       await sleep(11_000);
       const standby = handleOf(await put(a, 'api', { data: 2, ttl: 10, standby: true }));
       await sleep(11_000);
       await put(a, 'api', { data: 1 }, primary);
-      expect(outcome(await put(a, 'api', { data: 2, standby: true }, standby))).to.equal(
-        '409 ERR_SUPERSEDED',
-      );
+      const again = async () => outcome(await put(a, 'api', { data: 2, standby: true }, standby));
+      expect((await a.ask('POST', '/v1/names/api/renew', undefined, standby)).status).to.equal(404);
+      expect(await again()).to.equal('503 ERR_BUSY');
+      await remove(a, 'api', primary);
+      expect(await again()).to.equal(201);
     }),
   );
 

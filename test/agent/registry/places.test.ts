@@ -103,6 +103,33 @@ describe('the place of a process', () => {
     }),
   );
 
+  it(
+    'keeps its late put from promoting it again after its demotion',
+    story(async ({ a, b, sleep, agreed }) => {
+      const late = await firstHandle(a);
+      await put(a, 'api', { data: 'old', standby: true }, handleOf(await register(a, 'old', late)));
+      await register(b, 'new');
+      await sleep(1_000);
+      expect([outcome(await register(a, 'old', late)), await agreed('api')]).to.eql([SUPERSEDED, 'new']);
+    }),
+  );
+
+  it(
+    'is new at a promotion, which also replaces a later primary whose agent has died',
+    story(async ({ a, b, sleep, agreed }) => {
+      const standby = handleOf(await put(a, 'api', { data: 'spare', standby: true }));
+      await sleep(1_000);
+      await put(b, 'api', { data: 'primary' });
+      await sleep(1_000);
+      await b.stop();
+      await sleep(10_000);
+      expect(outcome(await put(a, 'api', { data: 'spare' }, standby))).to.equal(200);
+      await b.start();
+      await sleep(2_000);
+      expect(await agreed('api')).to.equal('spare');
+    }),
+  );
+
   for (const forged of ['zzzzzzzzzzz.0', 'zzzzzzzzzz.zzzzzzzzzz'])
     it(
       `is no later than the present with the forged handle ${forged}`,
