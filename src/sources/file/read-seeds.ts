@@ -58,7 +58,7 @@ function placesOf(saved: string | Uint8Array, where: string): readonly Place[] {
 
 /** Whether the text is one JSON document rather than one JSON contact per line. */
 function isDocument(text: string): boolean {
-  if (!documentStart.test(text)) return false;
+  if (!documentStart.test(text)) return Array.isArray(tryJson(text));
   const [first = '', ...others] = text.trim().split('\n');
   if (others.length === 0 || tryJson(text) !== undefined) return true;
   if (tryJson(first) !== undefined) return false;

@@ -16,6 +16,11 @@ describe('readSeeds', () => {
     });
   });
 
+  it('reads the other seeds of a JSON array whose first entry is unusable', () => {
+    for (const first of ['null', '7', 'true', '[]'])
+      expect(read(`[${first},"10.0.0.7:6742"]`).seeds).to.deep.equal(['10.0.0.7:6742']);
+  });
+
   it('takes contacts as JSON, one a line', () => {
     const contact = { id: 'AAAA', transport: { type: 'tcp', host: '10.0.0.7', port: 6742 } };
     expect(read(JSON.stringify(contact)).seeds).to.deep.equal([contact]);
