@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import type { HopsResult } from '../../src/testing/index.js';
 import { built, Command, run } from '../support/command.js';
 import { endAll, runQuickly } from '../support/quick-command.js';
 import { sized } from '../support/size.js';
@@ -68,6 +69,28 @@ describe('disgover hops', () => {
     expect(results[1].cell).to.include({ mode: 'model', k: 8 });
     expect(results[1].figures.hops.mean).to.equal(hops / 20);
     expect(readdirSync(folder)).to.have.members(['a.csv', 'real.csv']);
+  });
+
+  it('sweeps a switch and bucket sizes, and plots over the chosen one', async () => {
+    const sweep = [
+      'hops',
+      '--model',
+      '--nodes',
+      '30',
+      '--lookups',
+      '2',
+      '--diverse',
+      'no,yes',
+      '--sizes',
+      '8:4,4',
+    ];
+    const files = ['--report', path('a.html'), '--summary', path('a.csv')];
+    const { stdout } = await run(...sweep, ...files, '--x-axis', 'sizes', '--json');
+    const cells = JSON.parse(stdout).results.map(({ cell }: HopsResult) => `${cell.diverse} ${cell.sizes}`);
+    expect(cells).to.deep.equal(['false 8:4', 'false 4', 'true 8:4', 'true 4']);
+    expect(read('a.html')).to.include('<title>hops (mean) by sizes').and.include('not diverse');
+    expect(read('a.csv')).to.match(/,beta,bits,sizes,split\n.*,,,8 4,\n/);
+    expect((await runQuickly(...sweep, ...files, '--x-axis', 'k')).stderr).to.include('(diverse, sizes)');
   });
 
   it('keeps the old file if a cell fails, and names the arbiter as the cause', async () => {

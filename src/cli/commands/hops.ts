@@ -2,14 +2,15 @@
 
 import { realpath } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { checkArbiter } from '../../agent/config/arbiter-name.js';
 import { version } from '../../agent/version.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { cellsOf, type HopsOptions } from '../../testing/hops/cells.js';
+import { type ParameterName, parameterNames } from '../../testing/hops/parameters.js';
 import type { Context } from '../context.js';
 import { csvOf, summaryOf } from '../hops/csv.js';
-import { flagOf, parameterFlags, parseList } from '../hops/flags.js';
+import { flagOf, parameterFlags, parseList, parseSwitches } from '../hops/flags.js';
 import {
   digestOfArbiter,
   digestOfProgram,
@@ -17,6 +18,7 @@ import {
   readLatency,
   sourceOfArbiter,
 } from '../hops/inputs.js';
+import { spelled } from '../hops/labels.js';
 import { units } from '../hops/matrix.js';
 import { memoryOfProcess, planOf } from '../hops/memory.js';
 import { checkWritable, replaceFiles } from '../hops/output-files.js';
@@ -33,12 +35,14 @@ interface Flags extends SweepFlags {
   readonly csv?: string;
   readonly summary?: string;
   readonly report?: string;
+  readonly xAxis?: string;
   readonly jobs?: number;
 }
 
 const NOTES = `
 A <list> is one value, or several with commas between them. The command measures
 each combination, called a cell. The same flags give the same results.
+A switch such as --diverse also takes the list no,yes.
 
 With an output file, each finished cell is saved in the directory FILE.partial.
 After an interruption, the same command resumes from there.
@@ -50,7 +54,9 @@ After an interruption, the same command resumes from there.
 export function define(hops: Command, context: Context): void {
   const addParameters = (only: string | undefined) => {
     for (const { flag: name, help, isSwitch } of parameterFlags.filter(({ mode }) => mode === only))
-      hops.addOption(isSwitch ? new Option(name, help) : flag(`${name} <list>`, help, parseList));
+      hops.addOption(
+        isSwitch ? flag(`${name} [list]`, help, parseSwitches) : flag(`${name} <list>`, help, parseList),
+      );
   };
   hops.description('Measures what lookups cost, in a simulated network of the real engine or in a model.');
   addParameters(undefined);
@@ -59,6 +65,9 @@ export function define(hops: Command, context: Context): void {
     .addOption(flag('--csv <file>', 'write one row for each lookup', String))
     .addOption(flag('--summary <file>', 'write one row for each cell', String))
     .addOption(flag('--report <file>', 'write an HTML page with plots', String))
+    .addOption(
+      flag('--x-axis <flag>', "what the report's plots run over, such as k (default: nodes)", String),
+    )
     .addOption(
       flag('--jobs <count>', 'cells at once (default: one for each core)', parseInteger('--jobs', 1)),
     )
@@ -79,7 +88,7 @@ export function define(hops: Command, context: Context): void {
 }
 
 async function run(
-  { csv, summary, report, jobs = availableParallelism(), ...flags }: Flags,
+  { csv, summary, report, xAxis, jobs = availableParallelism(), ...flags }: Flags,
   context: Context,
 ): Promise<void> {
   const { latency, latencyUnit: _, arbiter, ...options } = flags;
@@ -91,6 +100,9 @@ async function run(
     { ...options, ...(matrix && { latency: matrix }), ...(arbiter && { arbiter: {} }) },
     flagOf,
   );
+  if (xAxis !== undefined && report === undefined)
+    throw new DisgoverError('BAD_OPTION', '--x-axis needs --report');
+  const across = xAxis === undefined ? undefined : sweptParameter(xAxis, options);
   const plan = planOf(cells, jobs, memoryOfProcess(), matrix?.length);
   const outputs = [csv, summary, report];
   const [csvPath, summaryPath, reportPath] = await checkOutputs(outputs, [
@@ -112,7 +124,7 @@ async function run(
     const contents = new Map<string, string | Iterable<string>>();
     if (csvPath) contents.set(csvPath, csvOf(results, origin));
     if (summaryPath) contents.set(summaryPath, summaryOf(results, origin));
-    if (reportPath) contents.set(reportPath, reportPage(results, origin));
+    if (reportPath) contents.set(reportPath, reportPage(results, origin, across));
     await replaceFiles(contents);
     await saved?.clear(cells);
     const summaries = results.map(({ lookups: _, ...summary }) => summary);
@@ -120,6 +132,18 @@ async function run(
   } finally {
     await saved?.close();
   }
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`. */
+function sweptParameter(text: string, options: HopsOptions): ParameterName {
+  const swept = parameterNames.filter((name) => new Set([options[name]].flat()).size > 1);
+  const name = swept.find((one) => spelled(one, '-') === text);
+  if (name !== undefined) return name;
+  const choices = swept.map((one) => spelled(one, '-')).join(', ') || 'none has';
+  throw new DisgoverError(
+    'BAD_OPTION',
+    `--x-axis must name a flag with several values (${choices}); got ${quote(text)}`,
+  );
 }
 
 /** Returns the real paths. @throws DisgoverError `ERR_FILE_UNWRITABLE`, `ERR_BAD_OPTION`. */

@@ -2,7 +2,13 @@
 
 import { figureNames, type HopsLookup } from '../../testing/hops/figures.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
-import { type HopsCell, holdersOf, parameterNames, parameters } from '../../testing/hops/parameters.js';
+import {
+  type HopsCell,
+  holdersOf,
+  parameterNames,
+  parameters,
+  variantNames,
+} from '../../testing/hops/parameters.js';
 import { trafficNames } from '../../testing/hops/traffic.js';
 import { type Origin, spelled } from './labels.js';
 
@@ -12,7 +18,7 @@ const ROWS_IN_PART = 1_000;
 
 /** A lookup has its own `target`, which may be `absent`. Newer parameters are last, so that no column moves. */
 const newer = ['replicas', 'rounds'] as const;
-const newest = ['failure', 'refresh', 'republish'] as const;
+const newest = ['failure', 'refresh', 'republish', ...variantNames] as const;
 const settings = parameterNames.filter((name) => !['target', ...newer, 'upkeep', ...newest].includes(name));
 const settingNames = ['version', 'mode', ...settings, 'latency', 'arbiter'];
 const measured = ['target', 'found', ...figureNames] as const;
@@ -22,7 +28,12 @@ const ideals = ['hops', 'requests', 'roundTrips'] as const;
 const headerOf = (names: readonly string[]) => rowOf(names.map((name) => spelled(name, '_')));
 const newerOf = (cell: HopsCell) => [holdersOf(cell), cell.mode === 'model' ? cell.rounds : undefined];
 const upkeepOf = (cell: HopsCell) => (cell.mode === 'engine' ? cell.upkeep : undefined);
-const newestOf = (cell: HopsCell) => newest.map((name) => (cell.mode === 'engine' ? cell[name] : undefined));
+/** A spreadsheet would read `8:5` as a time of day. */
+const newestOf = (cell: HopsCell) =>
+  newest.map((name) => {
+    const value = cell.mode === parameters[name].mode ? cell[name] : undefined;
+    return typeof value === 'string' ? value.replaceAll(':', ' ') : value;
+  });
 
 /** Yields the text in parts: the whole may not fit in memory. */
 export function* csvOf(results: readonly HopsResult[], origin: Origin): Generator<string> {

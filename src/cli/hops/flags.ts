@@ -18,3 +18,11 @@ export function parseList(text: string): (number | string)[] {
   const items = text.split(',').map((item) => item.trim());
   return items.map((item) => (/^(?!0\d)\d*\.?\d+(?:e[-+]?\d+)?$/.test(item) ? Number(item) : item));
 }
+
+/** `no,yes` → `[false, true]`. Other items stay texts, which `cellsOf` refuses. */
+export function parseSwitches(text: string): (boolean | string)[] {
+  return text.split(',').map((given) => {
+    const item = given.trim();
+    return /^(?:0|no|false|off)$/i.test(item) ? false : /^(?:1|yes|true|on)$/i.test(item) || item;
+  });
+}

@@ -23,9 +23,11 @@ export type Table = readonly (readonly string[])[];
 
 const cellFields: readonly CellField[] = ['mode', ...parameterNames];
 
-/** Without `replicas` if it only repeats `k`. */
+/** Without those that were not given, and without `replicas` if it only repeats `k`. */
 const fieldsOf = (results: readonly HopsResult[]) =>
-  cellFields.filter((field) => field !== 'replicas' || results.some(({ cell }) => cell.replicas !== cell.k));
+  cellFields.filter((field) =>
+    results.some(({ cell }) => cell[field] !== (field === 'replicas' ? cell.k : undefined)),
+  );
 
 /** The label of each figure, and the decimals of its mean and of its quantiles. */
 const formats: Readonly<Record<FigureName, readonly [string, number, number]>> = {

@@ -5,12 +5,15 @@ import { badOption, checkInteger } from '../../base/option-checks.js';
 import type { DisgoverOptions } from '../../dht/options.js';
 import { checkArray, checkBoolean, checkFields, checkNumber } from '../check.js';
 import {
+  ENGINE_K,
   type HopsCell,
   type HopsParameters,
+  numbersOf,
   type ParameterName,
   parameterNames,
   parameters,
   REPUBLISH_MINUTES,
+  variantNames,
 } from './parameters.js';
 
 /** What all cells of a sweep share. Only the engine has these options. */
@@ -28,7 +31,9 @@ export interface HopsSetting {
 export type HopsOptions = HopsSetting & {
   /** Runs the engine's lookup over ideal routing tables, instead of whole nodes. Default false. */
   readonly model?: boolean;
-} & { readonly [Name in keyof HopsParameters]?: HopsParameters[Name] | readonly HopsParameters[Name][] };
+} & {
+  readonly [Name in keyof HopsParameters]?: HopsParameters[Name] | readonly Required<HopsParameters>[Name][];
+};
 
 /** An option's name as the user has written it. */
 type NameOf = (option: string) => string;
@@ -75,6 +80,7 @@ function listOf(name: ParameterName, given: unknown, where: string): unknown[] {
   const { values } = parameters[name];
   for (const value of list) {
     if (values.type === 'switch') checkBoolean(where, value);
+    else if (values.type === 'levels') checkLevels(where, value, values.max);
     else if (values.type !== 'choice')
       (values.type === 'integer' ? checkInteger : checkNumber)(where, value, values.min, values.max);
     else if (!values.choices.includes(value as string))
@@ -83,8 +89,17 @@ function listOf(name: ParameterName, given: unknown, where: string): unknown[] {
   return list;
 }
 
+function checkLevels(where: string, value: unknown, max: number): void {
+  if (!['string', 'number'].includes(typeof value) || !/^\d+(?::\d+){0,63}$/.test(String(value)))
+    throw badOption(`${where} must be integers with colons between them, such as 8:5; got ${shown(value)}`);
+  for (const number of numbersOf(String(value))) checkInteger(where, number, 1, max);
+}
+
 function withDefaults(mode: HopsCell['mode'], values: Partial<HopsParameters>): HopsCell {
-  const entries = parameterNames.map((name) => [name, values[name] ?? parameters[name].usual]);
+  const absent: readonly string[] = variantNames.filter((name) => values[name] === undefined);
+  const entries = parameterNames
+    .filter((name) => !absent.includes(name))
+    .map((name) => [name, values[name] ?? parameters[name].usual]);
   const cell = { mode, ...Object.fromEntries(entries) } as HopsCell;
   const { alpha = Math.min(3, cell.k), lookups = mode === 'model' ? 4_000 : 1_000 } = values;
   // The intervals come from the differences between networks. Two would give a t of 12.7.
@@ -94,6 +109,12 @@ function withDefaults(mode: HopsCell['mode'], values: Partial<HopsParameters>): 
 }
 
 function checkCell(cell: HopsCell, nameOf: NameOf): HopsCell {
+  if (cell.mode === 'engine' && cell.k > ENGINE_K)
+    throw badOption(`${nameOf('k')} above ${ENGINE_K} works only in the model: add ${nameOf('model')}`);
+  if (cell.bits !== undefined && cell.split !== undefined)
+    throw badOption(
+      `${nameOf('bits')} and ${nameOf('split')} both set the number of buckets: use one of them`,
+    );
   const limited = [
     ['replicas', 'k'],
     ['alpha', 'k'],

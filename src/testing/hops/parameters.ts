@@ -2,11 +2,19 @@
 
 import { limits } from '../../base/limits.js';
 
+/**
+ * Numbers with colons between them, one for each level of a routing table. Level i has the nodes whose keys share exactly i
+ * leading bits with the owner's. The last number also holds for all further levels.
+ */
+export type ByLevel = number | string;
+
+export const numbersOf = (levels: ByLevel): number[] => String(levels).split(':').map(Number);
+
 /** What can be set for a measurement. A share is a number from 0 to below 1. */
 export interface HopsParameters {
   /** Default 1,000. */
   readonly nodes: number;
-  /** The size of a bucket. Default 20. */
+  /** The size of a bucket. Default 20, which is also the most in the engine. */
   readonly k: number;
   /** The number of holders. Default `k`, which 0 also means. */
   readonly replicas: number;
@@ -50,6 +58,14 @@ export interface HopsParameters {
   readonly rounds: boolean;
   /** Model: the entries of a bucket are spread over its sub-ranges. */
   readonly diverse: boolean;
+  /** Model: the contacts in a response. Default `k`. */
+  readonly beta?: number;
+  /** Model: the bits of a digit, which is b in the Kademlia paper. A table has 2^b − 1 buckets for each digit. Default 1. */
+  readonly bits?: number;
+  /** Model: the size of a bucket at each level, such as `128:64:32:16:8`. Default `k`. */
+  readonly sizes?: ByLevel;
+  /** Model: the number of buckets at each level, such as `8:5`. Default 1. */
+  readonly split?: ByLevel;
   /** Model: the median round trips after which a lookup asks another node. 0: it waits for the timeout. */
   readonly late: number;
   /** Model: a lookup ends when this many of the k closest nodes deny the entity. 0: all of them. */
@@ -72,6 +88,7 @@ export type ParameterName = keyof HopsParameters;
 type Values =
   | { readonly type: 'integer' | 'number'; readonly min: number; readonly max: number }
   | { readonly type: 'choice'; readonly choices: readonly string[] }
+  | { readonly type: 'levels'; readonly max: number }
   | { readonly type: 'switch' };
 
 export interface Parameter {
@@ -87,7 +104,8 @@ export interface Parameter {
 
 const MAX_NODES = 10_000_000;
 const MAX_LOOKUPS = 100_000;
-const MAX_K = limits.contactsInReply;
+export const ENGINE_K = limits.contactsInReply;
+const MAX_K = 256;
 export const MINUTE_MS = 60_000;
 /** A host halves the usual period until it fits three times into a contact's lifetime. */
 export const REPUBLISH_MINUTES = [0, 1, 2, 3, 4].map(
@@ -103,7 +121,11 @@ const modelSwitch = { values: { type: 'switch' }, usual: false, mode: 'model' } 
 /** In the order of a sweep: the last parameter changes fastest. */
 export const parameters: Readonly<Record<ParameterName, Parameter>> = {
   nodes: { about: 'nodes in the network', values: integer(2, MAX_NODES), usual: 1_000 },
-  k: { about: 'size of a bucket', values: integer(1, MAX_K), usual: MAX_K },
+  k: {
+    about: `size of a bucket; above ${ENGINE_K} only in the model`,
+    values: integer(1, MAX_K),
+    usual: ENGINE_K,
+  },
   replicas: {
     about: 'number of holders, at most k (default: k)',
     values: integer(0, MAX_K),
@@ -190,6 +212,22 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
   plain: { about: 'the textbook lookup, with alpha requests throughout', ...modelSwitch },
   rounds: { about: 'the textbook lookup in lock step, as in papers', ...modelSwitch },
   diverse: { about: 'spread the entries of a bucket over its sub-ranges', ...modelSwitch },
+  beta: { about: 'contacts in a response (default: k)', values: integer(1, MAX_K), mode: 'model' },
+  bits: {
+    about: 'bits that each hop resolves at least: b in the Kademlia paper (default: 1)',
+    values: integer(1, 8),
+    mode: 'model',
+  },
+  sizes: {
+    about: 'size of a bucket at each level, such as 128:64:32:16:8 (default: k)',
+    values: { type: 'levels', max: 1_024 },
+    mode: 'model',
+  },
+  split: {
+    about: 'buckets at each level, such as 8:5 (default: 1)',
+    values: { type: 'levels', max: 128 },
+    mode: 'model',
+  },
   late: {
     about: 'median round trips until another node is asked',
     values: number(0, 1_000),
@@ -216,6 +254,9 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
 };
 
 export const parameterNames = Object.keys(parameters) as readonly ParameterName[];
+
+/** They describe other designs than disgover's, and a cell has them only if they are given. */
+export const variantNames = ['beta', 'bits', 'sizes', 'split'] as const;
 
 /** How many of the closest nodes hold the target, and must answer before its lookup ends. */
 export function holdersOf({ k, replicas, target }: HopsCell): number {

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { reportPage } from '../../../src/cli/hops/report/page.js';
+import { cumulativePlots } from '../../../src/cli/hops/report/plots.js';
 import { terminalLines } from '../../../src/cli/hops/terminal.js';
 import { type HopsResult, measureHops } from '../../../src/testing/index.js';
 
@@ -31,9 +32,19 @@ describe('the results of a sweep', () => {
     for (const plot of plotsIn(reportPage(dead, origin))) expect(plot).to.match(/<title>[^<]*dead 0\.5/);
   });
 
-  it('split six lines over three plots', () => {
-    const titles = page.match(/(?<=<title>)hops \(mean\)[^<]*/g);
-    expect(titles).to.deep.equal([3, 4, 5].map((k) => `hops (mean) by nodes (logarithmic): model, k ${k}`));
+  it('have six curves in one plot, each with its own colour, and split twelve over two plots', () => {
+    const [plot = '', other] = plotsIn(page).filter((one) => one.includes('<title>hops (mean)'));
+    expect([new Set(plot.match(/stroke="#\w{6}" stroke-width/g)).size, other]).to.deep.equal([6, undefined]);
+    expect(cumulativePlots(results).map(({ title }) => title)).to.deep.equal([
+      'model, 20 nodes',
+      'model, 200 nodes',
+    ]);
+  });
+
+  it('have the cumulative distribution of hops, which leaves out failed lookups', () => {
+    const { cell, ...first } = results[0] as HopsResult;
+    const [plot] = cumulativePlots([{ ...first, cell: { ...cell, lookups: 10 }, histogram: [1, 0, 5, 3] }]);
+    expect(plot?.series[0]?.points.map(({ y }) => y)).to.deep.equal([10, 10, 60, 90]);
   });
 
   it('say that the means leave out the misses, and give the share of found targets an interval', () => {

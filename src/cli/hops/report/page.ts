@@ -2,6 +2,7 @@
 
 import type { HopsResult } from '../../../testing/hops/measure-hops.js';
 import {
+  type CellField,
   figuresTable,
   foundText,
   glossaryOf,
@@ -11,7 +12,7 @@ import {
   titleOf,
 } from '../labels.js';
 import { element, figure, framed, row, table } from './frame.js';
-import { histogramPlots, type Trend, timePlots, trendPlots } from './plots.js';
+import { cumulativePlots, histogramPlots, type Trend, timePlots, trendPlots } from './plots.js';
 import { escapeText } from './svg.js';
 import { tradeOffPlots } from './trade-off.js';
 
@@ -51,13 +52,13 @@ const found: Trend = {
   }),
 };
 
-export function reportPage(results: readonly HopsResult[], origin: Origin): string {
+export function reportPage(results: readonly HopsResult[], origin: Origin, across?: CellField): string {
   const terms = glossaryOf(results).map(
     ([term = '', text = '']) => `<p>${element('b', term)}: ${escapeText(text)}</p>`,
   );
   const body = [
     ...[titleOf(results, origin), ...(origin.warnings ?? [])].map((text) => element('p', text)),
-    ...(results.length === 1 ? ofCell(results[0] as HopsResult) : ofSweep(results, origin)),
+    ...(results.length === 1 ? ofCell(results[0] as HopsResult) : ofSweep(results, origin, across)),
     element('h2', 'Terms'),
     ...terms,
   ];
@@ -65,7 +66,7 @@ export function reportPage(results: readonly HopsResult[], origin: Origin): stri
 }
 
 function ofCell(result: HopsResult): string[] {
-  const plots = [...histogramPlots([result]), ...timePlots([result])];
+  const plots = [...histogramPlots([result]), ...timePlots([result]), ...cumulativePlots([result])];
   return [element('p', foundText(result)), row(plots.map(figure)), table(figuresTable(result))];
 }
 
@@ -77,16 +78,16 @@ function tradeOff(results: readonly HopsResult[]): string[] {
     : [element('h2', 'Cost against latency'), element('p', text), row(plots.map(figure))];
 }
 
-function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
+function ofSweep(results: readonly HopsResult[], origin: Origin, across?: CellField): string[] {
   const hasMisses = results.some(({ found, cell }) => found < cell.lookups);
-  const costs = trends.flatMap((trend) => trendPlots(results, trend));
+  const costs = trends.flatMap((trend) => trendPlots(results, trend, across));
   const means = hasMisses
     ? [
-        ...trendPlots(results, found),
+        ...trendPlots(results, found, across),
         ...costs.map((plot) => ({ ...plot, title: `${plot.title}, found targets only` })),
       ]
     : costs;
-  const traffic = trafficTrends.flatMap((trend) => trendPlots(results, trend));
+  const traffic = trafficTrends.flatMap((trend) => trendPlots(results, trend, across));
   const histograms = histogramPlots(results).map(figure);
   const cells = results.flatMap((result, i) => [
     element('h3', titleOf([result], origin)),
@@ -97,7 +98,7 @@ function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
     table(overviewTable(results)),
     element('h2', 'Plots'),
     element('p', `Error bars reach to each side by ${intervalText(results)}.`),
-    row([...means, ...traffic, ...timePlots(results)].map(figure)),
+    row([...means, ...traffic, ...timePlots(results), ...cumulativePlots(results)].map(figure)),
     ...tradeOff(results),
     element('h2', 'Each cell'),
     ...cells,

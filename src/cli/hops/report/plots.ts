@@ -1,7 +1,7 @@
 // The plots of a report on hops.
 
 import type { HopsResult } from '../../../testing/hops/measure-hops.js';
-import { parameters } from '../../../testing/hops/parameters.js';
+import { parameters, variantNames } from '../../../testing/hops/parameters.js';
 import { type CellField, commonFieldsOf, digits, dimensionsOf, labelOf, spelled } from '../labels.js';
 import { type Axis, axisOver, type Plot, type Point, type Series, STYLES } from './svg.js';
 
@@ -13,12 +13,14 @@ export interface Trend {
 }
 
 const CURVE_POINTS = 200;
-const MAIN_FIELDS: readonly CellField[] = ['mode', 'nodes', 'k', 'alpha'];
+const MAIN_FIELDS: readonly CellField[] = ['mode', 'nodes', 'k', 'alpha', ...variantNames];
 
 const units: Partial<Record<CellField, string>> = {
   nodes: 'nodes',
   k: 'bucket size k',
   alpha: 'requests in flight, alpha',
+  beta: 'contacts in a response, beta',
+  bits: 'bits of a digit, b',
   dead: 'share of dead nodes',
   loss: 'share of lost frames',
   churn: 'churn (replacements per node and hour)',
@@ -29,24 +31,35 @@ const units: Partial<Record<CellField, string>> = {
   late: 'late after (median round trips)',
 };
 
-/** Plots over the number of nodes, or else over the parameter with the most values. All share their axes. */
-export function trendPlots(results: readonly HopsResult[], { label, measured, ideal }: Trend): Plot[] {
-  const dimensions = dimensionsOf(results);
+const isNumeric = (field: CellField) =>
+  field !== 'mode' && field !== 'seed' && 'min' in parameters[field].values;
+
+/** The number of nodes, or else the numeric parameter with the most values. */
+function usualAxisOf(results: readonly HopsResult[]): CellField | undefined {
   const rank = (field: CellField) =>
     field === 'nodes' ? results.length + 1 : groupsOf(results, [field]).length;
-  const isNumeric = (field: CellField) =>
-    field !== 'mode' && field !== 'seed' && 'min' in parameters[field].values;
-  const [across] = dimensions.filter(isNumeric).sort((a, b) => rank(b) - rank(a));
-  if (across === undefined || !results.some(measured)) return [];
+  return dimensionsOf(results)
+    .filter(isNumeric)
+    .sort((a, b) => rank(b) - rank(a))[0];
+}
 
-  const xOf = ({ cell }: HopsResult) => cell[across] as number;
-  const x = axisAt(across, results.map(xOf));
+/** Plots over one parameter. All share their axes. */
+export function trendPlots(
+  results: readonly HopsResult[],
+  { label, measured, ideal }: Trend,
+  across = usualAxisOf(results),
+): Plot[] {
+  if (across === undefined || !results.some(measured)) return [];
+  const values = [...new Set(results.map(({ cell }) => cell[across]))];
+  const xOf = ({ cell }: HopsResult) =>
+    isNumeric(across) ? (cell[across] as number) : values.indexOf(cell[across]);
+  const x = isNumeric(across) ? axisAt(across, results.map(xOf)) : axisOfItems(spelled(across, ' '), values);
   const tops = results.flatMap((result) => {
     const { mean = 0, interval = 0 } = measured(result) ?? {};
     return [mean + interval, ideal?.(result) ?? 0];
   });
   const y = axisOver(label, tops);
-  const others = dimensions.filter((field) => field !== across);
+  const others = dimensionsOf(results).filter((field) => field !== across);
   const sorted = [...results].sort((a, b) => xOf(a) - xOf(b));
   return panelsOf(sorted, others).map(({ title, lines }) => {
     const series = lines.map(({ name, members }, style): Series => {
@@ -92,18 +105,35 @@ export function timePlots(results: readonly HopsResult[]): Plot[] {
   });
 }
 
+/** The cumulative distribution of hops. A curve ends below 100 % if lookups have failed. */
+export function cumulativePlots(results: readonly HopsResult[]): Plot[] {
+  const hops = [...Array(Math.max(1, ...results.map(({ histogram }) => histogram.length))).keys()];
+  const y = axisOver('found within so many hops (%)', [100]);
+  return panelsOf(results, dimensionsOf(results)).map(({ title, lines }) => {
+    const series = lines.map(({ name, members }, style): Series => {
+      const { cell, histogram } = members[0] as HopsResult;
+      let found = 0;
+      const points = hops.map((x) => {
+        found += histogram[x] ?? 0;
+        return { x, y: (100 * found) / cell.lookups };
+      });
+      return { name, kind: 'points', style, points };
+    });
+    return { title, x: axisOfItems('hops', hops), y, series };
+  });
+}
+
 /** For each cell, the share of lookups by their hops, beside the ideal share. */
 export function histogramPlots(results: readonly HopsResult[]): Plot[] {
   const dimensions = dimensionsOf(results);
   const length = Math.max(
     ...results.flatMap(({ histogram, ideal }) => [histogram.length, ideal.shares.length]),
   );
-  const ticks = Array.from({ length }, (_, at) => ({ at, text: String(at) }));
   const bars = (shares: readonly number[]) =>
     ({ kind: 'bars', style: 0, points: shares.map((share, x) => ({ x, y: 100 * share })) }) as const;
   return results.map((result) => ({
     title: titleOf([result], dimensions),
-    x: { label: 'hops', from: -0.5, to: length - 0.5, ticks },
+    x: axisOfItems('hops', [...Array(length).keys()]),
     y: axisOver('share of the found targets (%)', [100]),
     series: [
       { name: 'measured', ...bars(result.histogram.map((count) => count / result.found)) },
@@ -140,6 +170,16 @@ export function titleOf(results: readonly HopsResult[], fields: readonly CellFie
 export function groupsOf(results: readonly HopsResult[], fields: readonly CellField[]) {
   const names = results.map(({ cell }) => labelOf(cell, fields) || 'measured');
   return [...new Set(names)].map((name) => ({ name, members: results.filter((_, i) => names[i] === name) }));
+}
+
+/** An axis with the items at 0, 1, 2 and so on. */
+function axisOfItems(label: string, items: readonly unknown[]): Axis {
+  return {
+    label,
+    from: -0.5,
+    to: items.length - 0.5,
+    ticks: items.map((item, at) => ({ at, text: String(item) })),
+  };
 }
 
 /** An axis with a tick at each of the values. */

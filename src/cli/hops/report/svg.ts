@@ -54,6 +54,8 @@ const styles = [
   { colour: '#0072b2', dashes: '8 3', marker: 'm-3.2-3.2h6.4v6.4h-6.4z' },
   { colour: '#d55e00', dashes: '3 3', marker: 'm0-4.6l4.2 7.4h-8.4z' },
   { colour: '#009e73', dashes: '9 3 2 3', marker: 'm0-4.6l4.6 4.6l-4.6 4.6l-4.6-4.6z' },
+  { colour: '#cc79a7', dashes: '14 4', marker: 'm0 4.6l4.2-7.4h-8.4z' },
+  { colour: '#e69f00', dashes: '1.5 2', marker: 'm4.6 0l-7.4 4.2v-8.4z' },
 ] as const;
 export const STYLES = styles.length;
 

@@ -13,12 +13,12 @@ export interface LiesDeps {
 
 /**
  * Returns the source of the lies in one lookup.
- * - `colluding`: the k adversaries closest to the target.
- * - `fresh`: the next k adversaries in each reply.
+ * - `colluding`: the adversaries closest to the target, as many as a reply holds.
+ * - `fresh`: the next adversaries in each reply.
  * - `fabricating`: forged contacts, closer than any honest node. This only works if ids are not verified.
  */
 export function liesOf(
-  { attack, k }: HopsCell,
+  { attack, k, beta = k }: HopsCell,
   target: Point,
   { nodes, contactOf, isAdversary }: LiesDeps,
 ): () => readonly EncodedContact[] {
@@ -27,13 +27,13 @@ export function liesOf(
   let told = 0;
   return () => {
     if (attack === 'fabricating') {
-      forged ??= Array.from({ length: k }, (_, i) => forgedNear(target, nodes.count, i));
+      forged ??= Array.from({ length: beta }, (_, i) => forgedNear(target, nodes.count, i));
       return forged;
     }
     // Each search begins anew, so it fetches more than is needed now.
-    if (order.length < told + k) order = nodes.closest(target, 4 * (told + k), isAdversary);
-    const lies = order.slice(told, told + k);
-    if (attack === 'fresh') told += k;
+    if (order.length < told + beta) order = nodes.closest(target, 4 * (told + beta), isAdversary);
+    const lies = order.slice(told, told + beta);
+    if (attack === 'fresh') told += beta;
     return lies.map(contactOf);
   };
 }
@@ -41,6 +41,6 @@ export function liesOf(
 /** The indexes from `first` on belong to no node. */
 function forgedNear(target: Point, first: number, i: number): EncodedContact {
   const key = keyOfPoint(target);
-  key[key.length - 1] = i + 1;
+  key.set([(i + 1) >> 8, (i + 1) & 255], key.length - 2);
   return contactAt(first + i, key);
 }

@@ -16,11 +16,14 @@ export function exchangeBytes(named: number): ExchangeBytes {
   const id = new Uint8Array(20);
   const transport = { type: 'memory', host: 'node-1000', port: 1 };
   const contact = EncodedContact.from({ id: contactIdOfBytes(id), transport });
-  const contacts = Array.from({ length: named }, () => contact);
   const empty = { type: 'nodes', requestId: 1, contacts: [], conflicts: [] } as const;
+  // The encoder takes no more contacts than the engine sends.
+  const [one, two] = [[contact], [contact, contact]].map(
+    (contacts) => encode({ ...empty, contacts }).length,
+  ) as [number, number];
   return {
     request: encode({ type: 'findNode', requestId: 1, target: { id }, announced: [], withdrawn: [] }).length,
-    reply: encode({ ...empty, contacts }).length,
+    reply: named === 0 ? encode(empty).length : one + (named - 1) * (two - one),
     exact: encode({ ...empty, exact: { contact, ttlSeconds: 3_600 } }).length,
   };
 }

@@ -12,7 +12,7 @@ import { remembered } from '../../remembered.js';
 import { SeededRandom } from '../../seeded-random.js';
 import { checkHonest } from '../cells.js';
 import type { Outcome } from '../figures.js';
-import { type HopsCell, holdersOf } from '../parameters.js';
+import { ENGINE_K, type HopsCell, holdersOf } from '../parameters.js';
 import { liesOf } from './adversaries.js';
 import { contactAt, indexOf } from './contacts.js';
 import { drive } from './drive.js';
@@ -48,7 +48,7 @@ export class Network {
     this.#tables = new Tables(this.#nodes, cell, this.#random.next());
     this.#known = new Known(this.#nodes, cell.known, this.#random.next());
     // A reply names neither its sender nor the asker.
-    this.#bytes = exchangeBytes(Math.min(cell.k, cell.nodes - 2));
+    this.#bytes = exchangeBytes(Math.min(cell.beta ?? cell.k, cell.nodes - 2));
     this.#isDead = this.#flags(cell.dead);
     this.#isAdversary = this.#flags(cell.adversaries);
     checkHonest(this.#isDead.reduce((count, _, index) => count + Number(this.#isHonest(index)), 0));
@@ -75,7 +75,7 @@ export class Network {
   }
 
   #run(endsWhenFound: boolean) {
-    const { target, late, rounds, tellKnown } = this.#cell;
+    const { target, late, rounds, tellKnown, k, beta = k } = this.#cell;
     const [nodes, { exact, reply }] = [this.#nodes, this.#bytes];
     const asker = this.#anyHonest();
     const node = target === 'node' ? this.#anyHonest(asker) : undefined;
@@ -89,7 +89,7 @@ export class Network {
     // The adversaries know which of them are alive.
     const isAdversary = (index: number) => this.#lies(index) && this.#isDead[index] === 0;
     const lie = liesOf(this.#cell, point, { nodes, contactOf, isAdversary });
-    const start = this.#nearest(asker, point, true).map(contactOf);
+    const start = this.#nearest(asker, point, k, true).map(contactOf);
     const lookup = this.#newLookup(keyOfPoint(point));
     // What the replies of holders differ by from those of other nodes.
     let extraBytes = 0;
@@ -100,7 +100,7 @@ export class Network {
         const index = indexOf(contact);
         if (this.#isDead[index] === 1) return undefined;
         if (this.#lies(index)) return lie();
-        return this.#nearest(index, point, tellKnown, asker).map(contactOf);
+        return this.#nearest(index, point, beta, tellKnown, asker).map(contactOf);
       },
       roundTrip: (answers) => (answers ? drawRoundTrip(() => this.#random.fraction()) : TIMEOUT),
       late: late || Number.POSITIVE_INFINITY,
@@ -130,21 +130,27 @@ export class Network {
   #newLookup(key: Key): LookupMachine & Pick<Lookup, 'addCandidates'> {
     const { alpha, paths, target, nodes, plain, rounds, denials } = this.#cell;
     const k = holdersOf(this.#cell);
-    const options = { k, alpha, maxCandidates: limits.lookupCandidates, maxRequests: limits.lookupRequests };
+    // The engine's limits are made for its own k.
+    const scale = Math.ceil(k / ENGINE_K);
+    const options = {
+      k,
+      alpha,
+      maxCandidates: scale * limits.lookupCandidates,
+      maxRequests: scale * limits.lookupRequests,
+    };
     if (paths > 1)
-      return new DisjointLookup(key, paths, { ...options, maxRequests: limits.lookupPathsRequests });
+      return new DisjointLookup(key, paths, { ...options, maxRequests: scale * limits.lookupPathsRequests });
     if (plain || rounds || target === 'node') return new Lookup(key, { ...options, burst: rounds });
     const isLikely = likelyHolders(key, k, nodes);
     const holders = { isLikely, isConnected: () => false, denials: denials || undefined };
     return new Lookup(key, { ...options, holders, burst: true });
   }
 
-  /** The k nodes that a node names. It does not name the asker to itself. */
-  #nearest(index: number, target: Point, withKnown: boolean, asker?: number): number[] {
-    const { k } = this.#cell;
-    const entries = this.#tables.closest(index, target, k + 1);
-    const nearest = withKnown ? this.#known.joinedTo(entries, index, target, k + 1) : entries;
-    return nearest.filter((other) => other !== asker).slice(0, k);
+  /** The closest nodes that a node knows. It does not name the asker to itself. */
+  #nearest(index: number, target: Point, count: number, withKnown: boolean, asker?: number): number[] {
+    const entries = this.#tables.closest(index, target, count + 1);
+    const nearest = withKnown ? this.#known.joinedTo(entries, index, target, count + 1) : entries;
+    return nearest.filter((other) => other !== asker).slice(0, count);
   }
 
   #bytesOf(requests: number, replies: number): number {

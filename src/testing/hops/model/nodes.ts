@@ -43,6 +43,11 @@ export class Nodes {
     return { high: this.high[index] as number, low: this.low[index] as number };
   }
 
+  /** 0 is the highest bit. */
+  bitOf(index: number, bit: number): number {
+    return (((bit < 32 ? this.high : this.low)[index] as number) >>> (31 - (bit & 31))) & 1;
+  }
+
   /** The first node of the range with `bit` set (0 is the highest), or `to`. The range shares all higher bits. */
   middleOf(from: number, to: number, bit: number): number {
     const words = bit < 32 ? this.high : this.low;
