@@ -44,6 +44,9 @@ export function App({ live, place }: AppProps) {
       <header>
         <h1>disgover</h1>
         <Status live={live} />
+        <a class="explore" href="./explorer">
+          explorer
+        </a>
       </header>
       {type === 'refused' ? (
         <TokenForm live={live} />
@@ -104,7 +107,7 @@ function Tab({ view, route, figure, warns, more }: TabProps) {
       href={hrefOf({ view, query: route.query })}
       aria-current={route.view === view ? 'page' : undefined}
     >
-      <span class="figure">{figure}</span> {view}
+      <span class="figure">{figure}</span> {figure === '1' ? view.replace(/s$/, '') : view}
       {more}
     </a>
   );

@@ -5,13 +5,18 @@ import { bytesOfContactId, parseContactId } from '../src/base/id/contact-id.js';
 import { idOfName } from '../src/base/id/name.js';
 import type { ContactId, LookupTrace } from '../src/client/index.js';
 import { ContactFacts } from './details.js';
-import { contactItem, type Lists } from './listing.js';
+import { LookupDrawing, wayTo } from './key-space/lookup-drawing.js';
+import { contactItem, type Lists, type ServiceItem } from './listing.js';
 import { Label } from './lists.js';
 import type { Live } from './live.js';
 import { hrefOf } from './route.js';
 import { counted, milliseconds, nameOf, visible } from './text.js';
 
 type Step = LookupTrace['steps'][number];
+
+const MAX_INSTANCES = 20;
+/** Of the members that were not asked. */
+const MAX_DRAWN = 300;
 
 type Outcome =
   | { readonly type: 'asking' }
@@ -99,6 +104,8 @@ interface ResultProps {
 function Result({ trace, live, name }: ResultProps) {
   const { lists } = live.listing;
   const { steps, requests, ms, hops, found, end } = trace;
+  const service = found === undefined && lists.services.find(({ id }) => id === name);
+  if (service) return <Instances service={service} />;
   const asked = `${counted(requests, 'node')} asked in ${milliseconds(ms)}`;
   return (
     <>
@@ -122,6 +129,7 @@ function Result({ trace, live, name }: ResultProps) {
           </>
         )}
       </h2>
+      <Drawing trace={trace} live={live} name={name} />
       <ol class="way">
         <li class="passed">
           <div>
@@ -137,6 +145,47 @@ function Result({ trace, live, name }: ResultProps) {
   );
 }
 
+/** A service has no key of its own, so there is nothing to look up but its instances. */
+function Instances({ service: { id, label, instances } }: { readonly service: ServiceItem }) {
+  return (
+    <>
+      <h2 class="end">
+        <b>
+          <bdi>{label}</bdi>
+        </b>{' '}
+        is a service with {counted(instances.length, 'instance')}.
+      </h2>
+      <p>
+        Every member <a href={hrefOf({ view: 'services', item: id })}>lists it</a>, so it needs no lookup.
+        Each instance has an id that you can trace.
+      </p>
+      {instances.slice(0, MAX_INSTANCES).map((item) => (
+        <a key={item.id} class="action" href={hrefOf({ view: 'trace', item: item.id })}>
+          <Label item={item} />
+        </a>
+      ))}
+    </>
+  );
+}
+
+function Drawing({ trace: { id, steps }, live, name }: ResultProps) {
+  const { members } = live.listing.lists;
+  const asker = live.health?.id;
+  if (asker === undefined) return null;
+  const others = members.filter(({ isHere }) => isHere).slice(0, MAX_DRAWN);
+  const labels = new Map<string, string>(members.map((member) => [member.id, member.label]));
+  return (
+    <LookupDrawing
+      origin={id}
+      originName={name}
+      ids={[...new Set([asker, ...[...steps, ...others].map((node) => node.id)])]}
+      nameOf={(node) => labels.get(node) ?? node}
+      asker={asker}
+      steps={steps}
+    />
+  );
+}
+
 interface AskedProps {
   readonly steps: readonly Step[];
   readonly by?: string | undefined;
@@ -147,12 +196,15 @@ interface AskedProps {
 function Asked({ steps, by, live }: AskedProps) {
   const named = steps.filter(({ toldBy }) => toldBy === by);
   const slowest = Math.max(Number.MIN_VALUE, ...steps.map(({ ms }) => ms));
-  const closest = Math.min(...steps.map(({ distanceBits }) => distanceBits));
+  const way = wayTo(
+    steps.find(({ found }) => found !== undefined),
+    steps,
+  );
   if (named.length === 0) return null;
   return (
     <ol>
       {named.map((step) => (
-        <li key={step.id} class={leadsToFound(step, steps) ? 'passed' : ''}>
+        <li key={step.id} class={way.includes(step) ? 'passed' : ''}>
           <div>
             <span class="node">
               <NodeLabel id={step.id} lists={live.listing.lists} />
@@ -160,9 +212,6 @@ function Asked({ steps, by, live }: AskedProps) {
             <span class={`answer ${step.type}`}>{answerOf(step)}</span>
             <span class="distance" title="The XOR distance of this node from the name, in bits">
               distance {step.distanceBits}
-            </span>
-            <span class="track">
-              <i style={{ insetInlineStart: `${100 * closeness(step.distanceBits, closest)}%` }} />
             </span>
             <span class="time">{milliseconds(step.ms)}</span>
             <span class="bar">
@@ -174,17 +223,6 @@ function Asked({ steps, by, live }: AskedProps) {
       ))}
     </ol>
   );
-}
-
-const FURTHEST_BITS = 256;
-/** 0 for the far half of the key space, 1 for the closest node that was asked. */
-const closeness = (bits: number, closest: number) =>
-  (FURTHEST_BITS - bits) / Math.max(1, FURTHEST_BITS - closest);
-
-function leadsToFound(step: Step, steps: readonly Step[]): boolean {
-  let on = steps.find(({ found }) => found !== undefined);
-  while (on !== undefined && on !== step) on = steps.find(({ id }) => id === on?.toldBy);
-  return on !== undefined;
 }
 
 function NodeLabel({ id = '', lists }: { readonly id?: string | undefined; readonly lists: Lists }) {

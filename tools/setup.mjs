@@ -98,6 +98,7 @@ const bundlers = {
   node: join('tools', 'bundle-node.mjs'),
   fallbacks: join('tools', 'bundle-fallbacks.mjs'),
   browser: join('tools', 'browser'),
+  explorer: join('tools', 'bundle-explorer.mjs'),
 };
 const pruner = join('tools', 'prune-declarations.mjs');
 const tools = [
@@ -142,6 +143,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
     const vite = inRoot('node_modules', 'vite', 'bin', 'vite.js');
     return [vite, 'build', 'page', '--outDir', directory, '--emptyOutDir', '--logLevel', 'warn'];
   });
+  run('bundling the explorer', process.execPath, [bundlers.explorer, fresh]);
 
   writeFileSync(stampOf(fresh), digest);
   rmSync(dist, { recursive: true, force: true });

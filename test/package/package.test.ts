@@ -107,10 +107,14 @@ describe('the package', function () {
 
   it('contains only the files that users need', () => {
     const needed =
-      /^(?:(?:README|CHANGELOG|CONTRIBUTING|bench\/[A-Z-]+)\.md|LICENSE|package\.json|disgover\.example\.toml|(?:docs|examples|packaging)\/.+|dist\/(?:chunks|fallback|cli|src|transports|arbiters|browser)\/.+\.(?:c?js|js\.map|d\.ts)|dist\/(?:browser|fallback|page)\/NOTICES\.txt|dist\/page\/(?:index\.html|assets\/.+))$/;
+      /^(?:(?:README|CHANGELOG|CONTRIBUTING|bench\/[A-Z-]+)\.md|LICENSE|package\.json|disgover\.example\.toml|(?:docs|examples|packaging)\/.+|dist\/(?:chunks|fallback|cli|src|transports|arbiters|browser)\/.+\.(?:c?js|js\.map|d\.ts)|dist\/(?:browser|fallback|page)\/NOTICES\.txt|dist\/page\/(?:(?:index|explorer)\.html|assets\/.+))$/;
     expect(contents.filter((path) => !needed.test(path))).to.deep.equal([]);
     expect(contents).to.include.members(['README.md', 'CHANGELOG.md', 'LICENSE', 'package.json']);
-    expect(contents).to.include.members(['dist/page/index.html', 'dist/fallback/NOTICES.txt']);
+    expect(contents).to.include.members([
+      'dist/page/index.html',
+      'dist/page/explorer.html',
+      'dist/fallback/NOTICES.txt',
+    ]);
   });
 
   it('has no declarations of internal modules', () => {

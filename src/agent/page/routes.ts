@@ -1,4 +1,4 @@
-// Serves the web page at `/`: static files that are built from `page/`.
+// Serves the web page at `/` and the explorer at `/explorer`: static files that are built from `page/`.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -26,18 +26,20 @@ const headers = {
 
 /** Each file has its own route. Paths from requests are never used to open files. */
 export function addPageRoutes(add: AddRoute): void {
-  const serve = (path: string, file: string, caching: string) => {
+  const serve = (path: string, file: string, caching: string, own = {}) => {
     const body = readFileSync(join(folder, file));
     const type = types[extname(file)];
     if (type === undefined) return;
     const etag = `"${createHash('sha256').update(body).digest('base64url').slice(0, 16)}"`;
-    const all = { ...headers, 'content-type': type, 'cache-control': caching, etag };
+    const all = { ...headers, ...own, 'content-type': type, 'cache-control': caching, etag };
     add('GET', path, (call) =>
       call.header('if-none-match') === etag ? reply(null, all, 304) : reply(body, all),
     );
   };
   if (!existsSync(folder)) return;
   serve('/', 'index.html', 'no-cache');
+  // The explorer carries the rest of its policy, because it also opens as a file.
+  serve('/explorer', 'explorer.html', 'no-cache', { 'content-security-policy': "frame-ancestors 'none'" });
   // The names contain a hash of the content, so the files can be cached forever.
   for (const name of readdirSync(join(folder, 'assets')))
     serve(`/assets/${name}`, join('assets', name), 'public, max-age=31536000, immutable');

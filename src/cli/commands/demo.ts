@@ -54,11 +54,7 @@ function invitation({ cairo, quito }: Cast): string[] {
   const { http, dns } = cairo;
   const [dnsHost, dnsPort] = dns.split(':');
   return [
-    'The agents run on. Their page shows the service, its three workers, and the names:',
-    '',
-    `   ${http}/`,
-    '',
-    'Ask them in any language:',
+    'The agents run on. Ask them in any language:',
     '',
     `   curl ${http}/v1/names/db.example`,
     `   curl -X POST ${http}/v1/contacts -H 'content-type: application/json' -d '{"name":"mine"}'`,
@@ -70,6 +66,11 @@ function invitation({ cairo, quito }: Cast): string[] {
     `   npx disgover resolve image-resizer --agent ${http}`,
     `   npx disgover members --watch --agent ${http}`,
     `   npx disgover trace --name mail.example --seed ${quito.address}`,
+    '',
+    'Now watch a lookup cross 100 nodes, look into their k-buckets, and let an arbiter decide.',
+    'The page of the agents is one click from there:',
+    '',
+    `   ${http}/explorer`,
     '',
     'Ctrl-C ends it.',
   ];

@@ -94,7 +94,7 @@ describe('the page of an agent', () => {
   });
 
   it('shows contacts that are registered and withdrawn while it is open', async () => {
-    await page.getByRole('link', { name: 'contacts' }).click();
+    await page.getByRole('link', { name: /^[\d,]+ contact/ }).click();
     await row('printer printing').waitFor();
     const contact = await second.node.register({ id: idOf('thermostat') });
     await row('thermostat').waitFor();
@@ -122,11 +122,11 @@ describe('the page of an agent', () => {
       { id: idOf('belt'), service: 'moving' },
       { check: { ttl: 600, status: 'critical' } },
     );
-    await page.getByRole('link', { name: 'services' }).click();
+    await page.getByRole('link', { name: /^[\d,]+ service/ }).click();
     await row('moving 0 1 failing').click();
     await page.getByLabel('Details').getByText('has not reported yet').waitFor();
     await third.close({ graceMs: 60_000 });
-    await page.getByRole('link', { name: 'members' }).click();
+    await page.getByRole('link', { name: /^[\d,]+ member/ }).click();
     await row('east').getByText('listed until').waitFor();
     first.cluster.forget(third.id);
     await row('east').waitFor({ state: 'detached' });
@@ -146,7 +146,7 @@ describe('the page of an agent', () => {
   });
 
   it('finds a mistyped name, and opens it, by keyboard alone', async () => {
-    await page.getByRole('link', { name: 'contacts' }).press('Enter');
+    await page.getByRole('link', { name: /^[\d,]+ contact/ }).press('Enter');
     await row('printer').waitFor();
     await page.keyboard.press('/');
     await page.keyboard.type('pritner');
@@ -165,6 +165,17 @@ describe('the page of an agent', () => {
     await page.keyboard.type('printer\n');
     await page.getByText('printer was found after 1 hop').waitFor();
     await page.getByRole('listitem').filter({ hasText: 'south' }).getByText('returned the contact').waitFor();
+    await page.getByRole('img', { name: 'The lookup has come this way: north, south.' }).waitFor();
+  });
+
+  it('offers the instances of a service whose name is traced', async () => {
+    await page.getByRole('link', { name: '1 service', exact: true }).waitFor();
+    await page.getByRole('link', { name: 'trace' }).click();
+    await page.getByLabel('Name or id').fill('printing');
+    await page.keyboard.press('Enter');
+    await page.getByText('printing is a service with 1 instance.').waitFor();
+    await page.getByRole('link', { name: 'printer' }).click();
+    await page.getByText('printer was found after 1 hop').waitFor();
   });
 
   it('shows markup in contacts as text', async () => {
@@ -175,7 +186,7 @@ describe('the page of an agent', () => {
       service: markup,
       data: { [markup]: markup },
     });
-    await page.getByRole('link', { name: 'contacts' }).click();
+    await page.getByRole('link', { name: /^[\d,]+ contact/ }).click();
     await page.getByRole('link', { name: markup }).click();
     await page.getByRole('heading', { name: markup }).waitFor();
     expect(await page.locator('img').count()).to.equal(0);
@@ -188,7 +199,7 @@ describe('the page of an agent', () => {
     const contacts = await Promise.all(
       Array.from({ length: count }, (_, i) => first.node.register({ id: idOf(`sensor ${i + 1}`) })),
     );
-    await page.getByRole('link', { name: 'contacts' }).click();
+    await page.getByRole('link', { name: /^[\d,]+ contact/ }).click();
     await row('sensor 1').first().waitFor();
     // The list grows as the changes arrive, and its end moves.
     await until(async () => Number(await page.getByRole('table').getAttribute('aria-rowcount')) > count);
@@ -200,7 +211,7 @@ describe('the page of an agent', () => {
 
   it('fits on a phone', async () => {
     await page.setViewportSize({ ...viewport, width: 360 });
-    for (const view of ['members', 'services', 'contacts', 'failing', 'health', 'trace']) {
+    for (const view of ['member', 'service', 'contact', 'failing', 'health', 'trace']) {
       await page.getByRole('link', { name: view }).click();
       await page.locator('main').waitFor();
       expect(await page.evaluate('document.documentElement.scrollWidth'), view).to.equal(360);

@@ -23,7 +23,7 @@ describe('the CSV files of a sweep', () => {
 
   it('have the newer parameters in the last columns of a lookup', () => {
     const [first = {}] = recordsOf(csvOf(results, origin));
-    expect(Object.keys(first).slice(-7)).to.deep.equal([
+    expect(Object.keys(first).slice(-11)).to.deep.equal([
       'table',
       'replicas',
       'rounds',
@@ -31,6 +31,10 @@ describe('the CSV files of a sweep', () => {
       'failure',
       'refresh',
       'republish',
+      'beta',
+      'bits',
+      'sizes',
+      'split',
     ]);
     expect(first).to.include({ replicas: '2', rounds: '1' });
   });

@@ -12,7 +12,7 @@ import { OverLimit } from './over-limit.js';
 import { anonymous, type Caller, Callers } from './tokens.js';
 
 /** Paths of the web page's files, and that for liveness. They need no token, because they contain no data. */
-const PUBLIC = /^\/(?:assets\/[^?]*|favicon\.[a-z]+|v1\/live)?(?:\?|$)/;
+const PUBLIC = /^\/(?:assets\/[^?]*|explorer|favicon\.[a-z]+|v1\/live)?(?:\?|$)/;
 /** Paths that accept tokens with `register:` scopes. Their routes check the entity itself. */
 const REGISTERS =
   /^\/(?:v1\/contacts|v1\/names|v1\/agent|registry\/register_instance|register\/register_instance)(?:[/?]|$)/;

@@ -1,0 +1,117 @@
+// The hops of a hundred lookups, in networks of the user's choice.
+
+import { useEffect, useState } from 'preact/hooks';
+import { counted } from '../text.js';
+import { Engine } from './engine.js';
+import { SETTINGS } from './session.js';
+import type { Distribution, Settings } from './worker/network.js';
+
+const SLIDING_MS = 400;
+const RUNS_SHOWN = 3;
+
+const sliders = [
+  { name: 'nodes', meaning: 'in the network', min: 25, max: 300, step: 25 },
+  { name: 'k', meaning: 'contacts in a bucket', min: 2, max: 20, step: 1 },
+  { name: 'alpha', meaning: 'requests at a time', min: 1, max: 5, step: 1 },
+] as const;
+
+export function HopsPart() {
+  const [settings, setSettings] = useState<Settings>(SETTINGS);
+  const [runs, setRuns] = useState<readonly Distribution[]>([]);
+  const [status, setStatus] = useState('');
+  useEffect(() => {
+    let engine: Engine | undefined;
+    const timer = setTimeout(async () => {
+      engine = new Engine(
+        (joined) => joined % 25 === 0 && setStatus(`${joined} of ${settings.nodes} nodes have joined …`),
+      );
+      try {
+        await engine.call('start', settings);
+        const run = await engine.call('measure');
+        setRuns((earlier) =>
+          [run, ...earlier.filter((one) => titleOf(one) !== titleOf(run))].slice(0, RUNS_SHOWN),
+        );
+        setStatus('Move a slider to compare.');
+      } catch (error) {
+        setStatus((error as Error).message);
+      }
+      engine.stop();
+    }, SLIDING_MS);
+    return () => {
+      clearTimeout(timer);
+      engine?.stop();
+    };
+  }, [settings]);
+  const mostHops = Math.max(4, ...runs.map(({ counts }) => counts.length - 1));
+  return (
+    <section id="hops" aria-label="Hops">
+      <h2>How many hops does it take?</h2>
+      <p class="lead">
+        Each hop cuts the distance by half or more, so hops grow only with the logarithm of the number of
+        nodes. A larger <i>k</i> saves hops, and costs larger tables. A larger <i>alpha</i> gets past slow
+        nodes, and costs requests. Each chart is a new network and a hundred lookups.
+      </p>
+      <div class="thirds">
+        {sliders.map(({ name, meaning, ...range }) => (
+          <label key={name} class="slider">
+            <b>
+              {name} = {settings[name]}
+            </b>{' '}
+            <small>{meaning}</small>
+            <input
+              type="range"
+              aria-label={name}
+              {...range}
+              value={settings[name]}
+              onInput={({ currentTarget }) =>
+                setSettings({ ...settings, [name]: currentTarget.valueAsNumber })
+              }
+            />
+          </label>
+        ))}
+      </div>
+      <p class="note" role="status">
+        {status}
+      </p>
+      <div class="thirds charts">
+        {runs.map((run) => (
+          <Chart key={titleOf(run)} run={run} mostHops={mostHops} />
+        ))}
+      </div>
+    </section>
+  );
+}
+
+const titleOf = ({ nodes, k, alpha }: Settings) => `${nodes} nodes, k = ${k}, alpha = ${alpha}`;
+
+function Chart({ run, mostHops }: { readonly run: Distribution; readonly mostHops: number }) {
+  const { counts, missed, meanRequests, meanContacts } = run;
+  const rows = Array.from(
+    { length: mostHops },
+    (_, index) => [counted(index + 1, 'hop'), counts[index + 1] ?? 0] as const,
+  );
+  const mean =
+    counts.reduce((sum, count, hops) => sum + count * hops, 0) /
+    counts.reduce((sum, count) => sum + count, 0);
+  return (
+    <div>
+      <table class="chart">
+        <caption>{titleOf(run)}</caption>
+        <tbody>
+          {[...rows, ...(missed > 0 ? [['not found', missed] as const] : [])].map(([label, count]) => (
+            <tr key={label}>
+              <th scope="row">{label}</th>
+              <td>
+                <i style={{ width: `${0.85 * count}%` }} /> {count}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <p class="note">
+        On average <b>{mean.toFixed(2)} hops</b> and {meanRequests.toFixed(1)} requests. A node knows{' '}
+        {Math.round(meanContacts)} others.
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,166 @@
+// A lookup in the key space, step by step.
+
+import type { LookupStep } from 'disgover';
+import { KEY_BITS } from '../key-space/keys.js';
+import { LookupDrawing } from '../key-space/lookup-drawing.js';
+import { counted, visible } from '../text.js';
+import { inline, Key, NodeButton, openNode } from './parts.js';
+import { FIRST_NAME, nameOf, SETTINGS, type Session } from './session.js';
+import type { Lookup } from './worker/network.js';
+
+interface Props {
+  readonly session: Session;
+  readonly lookup: Lookup;
+}
+
+export function LookupPart({ session }: Pick<Props, 'session'>) {
+  const { lookup, notice, joined } = session;
+  const onSubmit = (event: SubmitEvent) => {
+    event.preventDefault();
+    const name = new FormData(event.target as HTMLFormElement).get('name') as string;
+    void (event.submitter?.id === 'register' ? session.register(name) : session.find(name));
+  };
+  return (
+    <section id="lookup" tabIndex={-1} aria-label="A lookup">
+      <h2>Finding a name without a central server</h2>
+      <p class="lead">
+        Every node and every name has a key, the hash of its id. A name is kept by the nodes whose keys are
+        closest to its own, by XOR. To find it, a node asks the closest nodes it knows, and they name closer
+        ones. That is Kademlia.
+      </p>
+      <form class="controls" onSubmit={onSubmit}>
+        <input
+          name="name"
+          aria-label="Name"
+          defaultValue={FIRST_NAME}
+          required
+          autocapitalize="off"
+          size={12}
+        />
+        <button type="submit" class="main" disabled={!lookup}>
+          Find
+        </button>
+        <button type="submit" id="register" disabled={!lookup}>
+          Register
+        </button>
+        <span role="status" class={notice?.isFault ? 'fault' : 'note'}>
+          {notice ? visible(notice.text) : 'Try a name of your own. Find it twice to see the cache.'}
+        </span>
+      </form>
+      {lookup === undefined ? (
+        <p class="starting">
+          {joined} of {SETTINGS.nodes} nodes have joined …
+        </p>
+      ) : (
+        <div class="columns">
+          <Drawing session={session} lookup={lookup} />
+          <Steps session={session} lookup={lookup} />
+        </div>
+      )}
+    </section>
+  );
+}
+
+function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props) {
+  return (
+    <div>
+      <LookupDrawing
+        origin={id}
+        originName={visible(name)}
+        ids={session.ids}
+        nameOf={nameOf}
+        asker={asker}
+        steps={steps}
+        shown={session.shown}
+        classOf={(node) =>
+          `${holders.includes(node) ? 'holder' : ''} ${session.dead.has(node) ? 'dead' : ''}`
+        }
+        onSelect={(node) => openNode(session, node)}
+      />
+      <ul class="legend">
+        <li class="asker">sends all requests</li>
+        <li class="asked">was asked</li>
+        <li class="holder">was given the name</li>
+        <li class="named">knew of</li>
+        <li>Click a node to look inside.</li>
+      </ul>
+    </div>
+  );
+}
+
+function Steps({ session, lookup }: Props) {
+  const { shown, isPlaying } = session;
+  const { id, name, asker, steps } = lookup;
+  const isOver = shown === steps.length;
+  return (
+    <div class="panel">
+      <div class="controls" hidden={steps.length === 0}>
+        <button type="button" onClick={() => session.show(isOver ? 0 : shown, !isPlaying)}>
+          {isPlaying ? 'Pause' : isOver ? 'Replay' : 'Play'}
+        </button>
+        <button type="button" aria-disabled={shown === 0} onClick={() => session.show(shown - 1)}>
+          Back
+        </button>
+        <button type="button" aria-disabled={isOver} onClick={() => session.show(shown + 1)}>
+          Next
+        </button>
+        <small>
+          step {shown} of {steps.length}
+        </small>
+      </div>
+      <p class="step">
+        <span>
+          <NodeButton id={asker} session={session} /> looks for{' '}
+          <b>
+            <bdi>{visible(name)}</bdi>
+          </b>
+        </span>
+        <Key id={id} />
+      </p>
+      <ol aria-label="Steps" aria-live="polite">
+        {steps.slice(0, shown).map((step, index) => (
+          <li key={step.id} class="step" aria-current={index === shown - 1 ? 'step' : undefined}>
+            <span>
+              Hop {step.hop}: asks <NodeButton id={step.id} session={session} />
+            </span>
+            <Key id={step.id} shared={KEY_BITS - step.distanceBits} />
+            <small class={step.type === 'failed' ? 'fault' : ''}>{responseOf(step, steps)}</small>
+            <small>distance: {step.distanceBits} bits</small>
+          </li>
+        ))}
+      </ol>
+      <p class="outcome" role="status">
+        {isOver && <Outcome session={session} lookup={lookup} />}
+      </p>
+    </div>
+  );
+}
+
+function responseOf({ id, type, found, named = 0 }: LookupStep, steps: readonly LookupStep[]): string {
+  if (type === 'failed') return 'It does not respond.';
+  if (found !== undefined) return 'It returns the contact.';
+  const next = steps.filter(({ toldBy }) => toldBy === id).map((step) => nameOf(step.id));
+  return `It names ${counted(named, 'node')}${next.length > 0 ? `, among them ${next.join(', ')}` : ''}.`;
+}
+
+function Outcome({ session, lookup: { asker, steps, found, isCached } }: Props) {
+  if (found === undefined)
+    return (
+      <>
+        <b>Not found.</b> The closest running nodes do not have the name. Register it, and find it again.
+      </>
+    );
+  return (
+    <>
+      <b>
+        {isCached
+          ? 'Found in the cache, with no request.'
+          : `Found in ${counted(steps.at(-1)?.hop ?? 0, 'hop')}.`}
+      </b>{' '}
+      {isCached
+        ? `${nameOf(asker)} remembers what it has found lately.`
+        : `That took ${steps.length} of the ${session.ids.length} nodes.`}{' '}
+      <span class="id">{inline(found.data)}</span>
+    </>
+  );
+}

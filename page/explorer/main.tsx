@@ -1,0 +1,61 @@
+// The explorer: a page that runs a network of real nodes in the browser, and shows Kademlia and arbiters at work.
+
+import { render } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { ConflictPart } from './conflict-part.js';
+import { HopsPart } from './hops-part.js';
+import { LookupPart } from './lookup-part.js';
+import { NodePart } from './node-part.js';
+import { SETTINGS, Session } from './session.js';
+
+/** Elsewhere, the page is the file `explorer.html`. */
+const isAtAgent = location.pathname.endsWith('/explorer');
+
+function Explorer({ session }: { readonly session: Session }) {
+  return (
+    <>
+      <header>
+        <h1>disgover explorer</h1>
+        <small>{SETTINGS.nodes} real nodes, running in this tab</small>
+        <nav aria-label="Parts">
+          <a href="#lookup">A lookup</a>
+          <a href="#node">A node</a>
+          <a href="#conflict">A conflict</a>
+          <a href="#hops">Hops</a>
+          {isAtAgent && <a href="./">Agent’s page →</a>}
+        </nav>
+      </header>
+      <main>
+        <LookupPart session={session} />
+        {/* The other parts wait, so that they do not delay the first picture. */}
+        {session.selected && <OtherParts session={session} selected={session.selected} />}
+      </main>
+      <footer class="note">
+        The nodes are disgover’s own engine, on its memory transport and a simulated clock. Nothing leaves
+        this tab. Outside this page, <i>k</i> is 20 and <i>alpha</i> is 3 by default, so a network of this
+        size needs about one hop.
+      </footer>
+    </>
+  );
+}
+
+function OtherParts({
+  session,
+  selected,
+}: {
+  readonly session: Session;
+  readonly selected: NonNullable<Session['selected']>;
+}) {
+  useEffect(() => void document.getElementById(location.hash.slice(1))?.scrollIntoView(), []);
+  return (
+    <>
+      <NodePart session={session} {...selected} />
+      <ConflictPart />
+      <HopsPart />
+    </>
+  );
+}
+
+const draw = () => render(<Explorer session={session} />, document.body);
+const session: Session = new Session(draw);
+draw();

@@ -1,0 +1,80 @@
+// Two nodes register one name before they know of each other. A third node joins both, and finds the name.
+
+import { type ArbiterFunction, type Contact, type Disgover, type DisgoverOptions, idOf } from 'disgover';
+import { gSet } from 'disgover/arbiters/g-set';
+import { vectorClock } from 'disgover/arbiters/vector-clock';
+import { isSameJson } from 'disgover/plugin';
+import { Simulation } from './simulation.js';
+
+export interface Conflict {
+  readonly arbiter: 'vectorClock' | 'gSet' | 'own';
+  /** The text of the user's function. */
+  readonly source: string;
+  /** What each of the two nodes registers, as JSON. */
+  readonly inputs: readonly string[];
+}
+
+export interface Settled {
+  readonly contacts: readonly Contact[];
+  readonly result: Contact | undefined;
+  /** The index of the contact that equals the result, or -1. */
+  readonly winner: number;
+}
+
+const NAME = 'billing';
+const NODES = ['A', 'B'];
+
+export async function settle({ arbiter, source, inputs }: Conflict): Promise<Settled> {
+  const options = { vectorClock, gSet: () => gSet({ path: 'workers' }), own: () => compiled(source) }[
+    arbiter
+  ]();
+  const simulation = new Simulation();
+  const faults: string[] = [];
+  const start = async (name: string, seeds: readonly Disgover[] = []) => {
+    const node = await simulation.start(name, {
+      ...options,
+      expect: 1,
+      seeds: seeds.map(({ contact }) => contact),
+    });
+    node.on('arbiterFault', ({ cause, detail }) => faults.push(cause === undefined ? detail : String(cause)));
+    return node;
+  };
+  const hosts: Disgover[] = [];
+  const contacts: Contact[] = [];
+  for (const [index, name] of NODES.entries()) {
+    const host = await start(name);
+    hosts.push(host);
+    try {
+      contacts.push(await simulation.run(host.register({ ...objectOf(inputs[index] ?? ''), name: NAME })));
+    } catch (error) {
+      if (faults.length === 0)
+        throw new Error(`Node ${name} cannot register that: ${(error as Error).message}`);
+    }
+  }
+  const reader = await start('C', hosts);
+  await simulation.sleep(10_000);
+  const result = await simulation.run(reader.find({ name: NAME }, { fresh: true }));
+  if (faults.length > 0) throw new Error(`The arbiter has failed: ${faults[0]}`);
+  return { contacts, result, winner: contacts.findIndex((contact) => isSameJson(contact, result)) };
+}
+
+function objectOf(text: string): object {
+  const value = JSON.parse(text);
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
+  throw new Error('expected an object such as { "data": 1 }');
+}
+
+/** An arbiter also gets the contacts of the nodes themselves. The user's function is spared those. */
+function compiled(source: string): Partial<DisgoverOptions> {
+  let own: ArbiterFunction;
+  try {
+    own = new Function(`'use strict'; return (${source.replace(/;\s*$/, '')}\n)`)();
+  } catch (error) {
+    throw new Error(`The arbiter does not compile: ${error}`);
+  }
+  if (typeof own !== 'function')
+    throw new Error('The arbiter must be a function: (incumbent, candidate) => …');
+  return {
+    arbiter: (incumbent, candidate) => (candidate.id === idOf(NAME) ? own(incumbent, candidate) : candidate),
+  };
+}

@@ -1,0 +1,118 @@
+// What lies beneath the explorer's nodes: a virtual clock, seeded randomness, and a memory network whose hosts can be killed.
+// Time passes only during `run`. So an open page costs no processor time, and every visitor sees the same network.
+
+import { Disgover, type DisgoverOptions, idOf, type Runtime, type Timer } from 'disgover';
+import { type Attach, Hub, type MemoryNetwork, memory, type Wire } from 'disgover/transports/memory';
+
+const PORT = 6742;
+const MAX_RUN_MS = 120_000;
+const silent = { debug() {}, info() {}, warn() {}, error() {} };
+
+interface Host {
+  readonly address: string;
+  /** `end` tells the peer that the connection has broken. */
+  readonly wires: Pick<Wire, 'end'>[];
+  isDead: boolean;
+}
+
+export class Simulation {
+  readonly #hub = new Hub();
+  readonly #hosts = new Map<string, Host>();
+  readonly #channel = new MessageChannel();
+  /** The latest first. */
+  readonly #timers: { readonly at: number; run: (() => void) | undefined }[] = [];
+  #now = Date.UTC(2026, 0);
+  #state = 1;
+
+  /** The node has no key pair, because signatures would take most of the time. */
+  start(name: string, options: Partial<DisgoverOptions>): Promise<Disgover> {
+    const number = this.#hosts.size + 1;
+    const host: Host = { address: `127.${number >> 8}.${number & 255}.1`, wires: [], isDead: false };
+    this.#hosts.set(idOf(name), host);
+    const transport = memory({ network: this.#networkOf(host), host: host.address, port: PORT });
+    const runtime = this.#runtimeOf(host);
+    return this.run(Disgover.start({ id: idOf(name), transport, runtime, logger: silent, ...options }));
+  }
+
+  /** As `kill -9`: the node's connections break, and it says no goodbye. */
+  kill(id: string): void {
+    const host = this.#hosts.get(id) as Host;
+    host.isDead = true;
+    this.#hub.listeners.delete(`${host.address}:${PORT}`);
+    for (const wire of host.wires.splice(0)) wire.end();
+  }
+
+  /** Lets time pass until the promise has settled. */
+  async run<Result>(promise: Promise<Result>): Promise<Result> {
+    let isSettled = false;
+    void Promise.allSettled([promise]).then(() => {
+      isSettled = true;
+    });
+    const deadline = this.#now + MAX_RUN_MS;
+    await this.#nextTurn();
+    while (!isSettled) {
+      const timer = this.#timers.pop();
+      if (timer === undefined || timer.at > deadline) throw new Error('the call has not finished');
+      if (timer.run === undefined) continue;
+      this.#now = timer.at;
+      timer.run();
+      await this.#nextTurn();
+    }
+    return promise;
+  }
+
+  sleep(ms: number): Promise<void> {
+    return this.run(new Promise((resolve) => void this.#setTimer(ms, resolve)));
+  }
+
+  choose<Item>(items: readonly Item[]): Item {
+    return items[this.#random() % items.length] as Item;
+  }
+
+  #networkOf(host: Host): MemoryNetwork {
+    const hub = this.#hub;
+    return {
+      listeners: hub.listeners,
+      connect: (from, to, attach, onRefused) => {
+        const other = [...this.#hosts.values()].find(({ address }) => address === to.host);
+        const tracked: Attach = (wire) => {
+          const end = attach(wire);
+          host.wires.push(wire);
+          other?.wires.push({ end: () => end.onEnd() });
+          return end;
+        };
+        return host.isDead ? () => {} : hub.connect(from, to, tracked, onRefused);
+      },
+    };
+  }
+
+  #runtimeOf(host: Host): Runtime {
+    return {
+      now: () => this.#now,
+      setTimer: (ms, run) => this.#setTimer(ms, () => host.isDead || run()),
+      randomBytes: (count) => new Uint8Array(count).map(() => this.#random() >>> 24),
+    };
+  }
+
+  #setTimer(ms: number, run: (() => void) | undefined): Timer {
+    const timer = { at: this.#now + Math.max(0, ms), run };
+    this.#timers.splice(this.#timers.findLastIndex(({ at }) => at > timer.at) + 1, 0, timer);
+    return { cancel: () => void Object.assign(timer, { run: undefined }) };
+  }
+
+  /** By then the hub has delivered all frames. `setTimeout` would take milliseconds. */
+  #nextTurn(): Promise<unknown> {
+    return new Promise((resolve) => {
+      this.#channel.port1.onmessage = resolve;
+      this.#channel.port2.postMessage(undefined);
+    });
+  }
+
+  /** Marsaglia's xorshift32. */
+  #random(): number {
+    this.#state ^= this.#state << 13;
+    this.#state ^= this.#state >>> 17;
+    this.#state ^= this.#state << 5;
+    return this.#state >>> 0;
+  }
+}

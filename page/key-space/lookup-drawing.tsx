@@ -1,0 +1,45 @@
+// Draws the steps of `node.trace` in the key space. The explorer and the agent's page both use it.
+
+import { KeySpace, type KeySpaceProps } from './key-space.js';
+
+/** The fields of `LookupStep` that are drawn. */
+export interface Step {
+  readonly type: 'answered' | 'failed';
+  readonly id: string;
+  readonly toldBy?: string;
+  readonly found?: unknown;
+}
+
+interface LookupDrawingProps
+  extends Pick<KeySpaceProps, 'origin' | 'originName' | 'ids' | 'nameOf' | 'onSelect'> {
+  readonly asker: string;
+  readonly steps: readonly Step[];
+  /** How many of the steps have happened. Default: all. */
+  readonly shown?: number;
+  readonly classOf?: KeySpaceProps['classOf'];
+}
+
+export function LookupDrawing({ asker, steps, shown = steps.length, classOf, ...props }: LookupDrawingProps) {
+  const past = steps.slice(0, shown);
+  const way = wayTo(past.at(-1), past);
+  const classOfStep = (step: Step) => `${step.type}${way.includes(step) ? ' on-way' : ''}`;
+  const classes = new Map(past.map((step) => [step.id, classOfStep(step)])).set(asker, 'asker');
+  const named = [asker, ...way.map(({ id }) => id)];
+  return (
+    <KeySpace
+      {...props}
+      description={`The lookup has come this way: ${named.map(props.nameOf).join(', ')}.`}
+      classOf={(id) => `${classes.get(id) ?? ''} ${classOf?.(id) ?? ''}`}
+      named={named}
+      arrows={past.map((step) => ({ from: step.toldBy ?? asker, to: step.id, class: classOfStep(step) }))}
+    />
+  );
+}
+
+/** The steps that have led to `last`, each of which has named the next. */
+export function wayTo(last: Step | undefined, steps: readonly Step[]): readonly Step[] {
+  const way: Step[] = [];
+  for (let step = last; step && !way.includes(step); step = steps.find(({ id }) => id === way[0]?.toldBy))
+    way.unshift(step);
+  return way;
+}

@@ -1,0 +1,187 @@
+// @slow
+
+import { expect } from 'chai';
+import type { Browser, Page, Worker } from 'playwright-core';
+import type { Agent } from '../../../src/agent/index.js';
+import type { Contact, LookupTrace, RoutingHealth } from '../../../src/index.js';
+import { launchChromium } from '../../support/chromium.js';
+import { needs } from '../../support/needs.js';
+import { start } from '../http/running-agent.js';
+
+const markup = '<img src=x onerror=alert(1)>';
+
+/** Runs in the thread of the nodes, and keeps what their `trace` returns. */
+const KEEP_TRACES = `{
+  const prototype = Object.getPrototypeOf([...nodes.values()][0]);
+  const { trace } = prototype;
+  prototype.trace = async function (...args) {
+    return (globalThis.lastTrace = { asker: this.id, ...(await trace.apply(this, args)) });
+  };
+  undefined;
+}`;
+
+describe('the explorer', () => {
+  let agent: Agent;
+  let browser: Browser;
+  let page: Page;
+  let network: Worker;
+  const faults: string[] = [];
+  const requests: string[] = [];
+
+  const part = (name: string) => page.getByRole('region', { name });
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).first().press('Enter');
+  const steps = () => page.getByLabel('Steps').getByRole('listitem');
+  const lastTrace = () => network.evaluate<LookupTrace & { asker: string }>('lastTrace');
+  const attributes = (selector: string, name: string) =>
+    page.locator(selector).evaluateAll((all, key) => all.map((one) => one.getAttribute(key)), name);
+
+  async function find(name: string, { registers = true } = {}) {
+    await page.getByLabel('Name', { exact: true }).fill(name);
+    if (registers) await press('Register');
+    if (registers) await page.getByText('has registered the name').waitFor();
+    await press('Find');
+    await page.getByText(`looks for ${name}`).waitFor();
+  }
+
+  before(async function () {
+    needs(this, 'chromium');
+    const tokens = [{ token: 'a-token-of-this-test', scopes: ['read'] }] as const;
+    agent = await start({ http: { host: '127.0.0.1', port: 0, tokens } });
+    browser = await launchChromium();
+    page = await browser.newPage({ viewport: { width: 1_280, height: 800 }, reducedMotion: 'reduce' });
+    page.setDefaultTimeout(150_000);
+    page.on('pageerror', ({ message }) => faults.push(message));
+    page.on('request', (request) => requests.push(request.url()));
+    [network] = await Promise.all([page.waitForEvent('worker'), page.goto(`${agent.http}/explorer`)]);
+    await page.getByText('Found in').waitFor();
+    await network.evaluate(KEEP_TRACES);
+  });
+
+  afterEach(() => expect(faults.splice(0)).to.deep.equal([]));
+  after(() => Promise.all([browser?.close(), agent?.close()]));
+
+  it('opens on a lookup of several hops among 100 nodes, which can be replayed', async () => {
+    await page.getByText(/Found in [3-9] hops/).waitFor();
+    expect(await page.locator('#lookup .dot').count()).to.equal(100);
+    const count = await steps().count();
+    await press('Back');
+    expect([await steps().count(), await page.locator('.arrow').count()]).to.eql([count - 1, count - 1]);
+    await press('Next');
+    await page.getByText(`step ${count} of ${count}`).waitFor();
+  });
+
+  it('draws what `trace` returns', async () => {
+    await find('printer');
+    const { asker, steps: traced, hops } = await lastTrace();
+    await page.getByText(`Found in ${hops} hop`).waitFor();
+    expect(await attributes('.arrow', 'data-to')).to.eql(traced.map(({ id }) => id));
+    expect(await attributes('.arrow', 'data-from')).to.eql(traced.map(({ toldBy }) => toldBy ?? asker));
+    for (const [index, { id, hop, distanceBits, named, found }] of traced.entries()) {
+      expect(await attributes(`#lookup [data-shared="${256 - distanceBits}"] .dot`, 'data-id')).to.include(
+        id,
+      );
+      expect(await steps().nth(index).textContent())
+        .to.include(`Hop ${hop}: asks ${atob(id)}`)
+        .and.include(`${distanceBits} bits`)
+        .and.include(found ? 'returns the contact' : `names ${named} node`);
+    }
+    expect(await attributes('.holder.on-way', 'data-id')).to.eql([traced.at(-1)?.id]);
+  });
+
+  it('answers a second find from the cache, and says when a name is absent', async () => {
+    await find('scanner');
+    await press('Find');
+    await page.getByText('Found in the cache').waitFor();
+    await find('absent', { registers: false });
+    await page.getByText('Not found.').waitFor();
+  });
+
+  it('shows the routing table of a node that is clicked', async () => {
+    await page.locator(`#lookup [data-id="${btoa('n7')}"]`).click();
+    await page.getByText('Inside n7').waitFor();
+    const routing = `nodes.get(btoa('n7')).routing`;
+    const contacts = await network.evaluate<Contact[]>(`${routing}.contacts()`);
+    const { buckets } = await network.evaluate<RoutingHealth>(`${routing}.health()`);
+    expect(await attributes('#node .known', 'data-id')).to.have.members(contacts.map(({ id }) => id));
+    for (const { index, size } of buckets)
+      expect(await page.locator(`#node [data-shared="${255 - index}"] .known`).count()).to.equal(size);
+    expect(await page.locator('.buckets tr:has(td)').allTextContents()).to.have.members(
+      contacts.map(
+        ({ id, data, transport }) =>
+          `${atob(id)} ${id}${JSON.stringify(data)}memory://${Object(transport).host}:6742`,
+      ),
+    );
+  });
+
+  it('finds a name at another node after the one that had it was killed', async () => {
+    await find('database');
+    const holder = (await lastTrace()).steps.at(-1)?.id as string;
+    await press(atob(holder));
+    await page.getByText(`Inside ${atob(holder)}:`).waitFor();
+    await press('Kill it, and look up again');
+    await page.getByText('stop asking it').waitFor();
+    await page.getByText(/Found in \d hop/).waitFor();
+    expect(await attributes('#lookup .dead', 'data-id')).to.eql([holder]);
+    expect((await lastTrace()).steps.at(-1)?.id).to.not.equal(holder);
+  });
+
+  it('settles a conflict with the vector clock and with the G-Set', async () => {
+    const result = part('A conflict').getByRole('status');
+    await result.getByText('the contact of A').waitFor();
+    await page.getByLabel('Node B registers').fill('{ "vectorClock": 3 }');
+    await result.getByText('the contact of B').waitFor();
+    await page.getByLabel('G-Set').check();
+    await result.getByText('"ada", "alan", "grace"').waitFor();
+  });
+
+  it("runs the user's own arbiter", async () => {
+    await page.getByLabel('Your own').check();
+    await page.getByText('the contact of B').waitFor();
+    await page.getByLabel('Your arbiter').fill('(a, b) => (a?.data.priority < b.data.priority ? a : b)');
+    await page.getByText('the contact of A').waitFor();
+  });
+
+  for (const [source, message] of [
+    ['(a, b) => {', 'does not compile: SyntaxError'],
+    [`() => { throw new Error('${markup}') }`, `has failed: Error: ${markup}`],
+    ['() => { for (;;); }', 'has not returned'],
+  ] as const)
+    it(`shows the mistake in ${source}`, async () => {
+      await page.getByLabel('Your own').check();
+      await page.getByLabel('Your arbiter').fill(source);
+      await page.getByRole('alert').getByText(message).waitFor();
+    });
+
+  it('counts the hops of a hundred lookups, which are fewer in a smaller network', async () => {
+    const countsOf = async (name: string) => {
+      const table = part('Hops').getByRole('table', { name });
+      await table.waitFor();
+      return (await table.getByRole('cell').allTextContents()).map(Number);
+    };
+    const large = await countsOf('100 nodes, k = 3, alpha = 2');
+    for (const [name, value] of Object.entries({ nodes: '25', k: '8', alpha: '3' }))
+      await page.getByRole('slider', { name, exact: true }).fill(value);
+    const small = await countsOf('25 nodes, k = 8, alpha = 3');
+    for (const counts of [large, small]) expect(counts.reduce((sum, count) => sum + count)).to.equal(100);
+    expect(small[0]).to.be.above(2 * (large[0] as number));
+  });
+
+  it('shows markup in a name as text, and fits a phone', async () => {
+    await page.setViewportSize({ width: 360, height: 800 });
+    await find(markup.repeat(3));
+    expect(await page.locator('img').count()).to.equal(0);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(360);
+  });
+
+  it('loads nothing but itself, and lets no code reach the agent', async () => {
+    expect(requests.filter((url) => !url.startsWith('blob:'))).to.eql([`${agent.http}/explorer`]);
+    expect(await network.evaluate(`fetch('${agent.http}/v1/live').then(() => true, () => false)`)).to.equal(
+      false,
+    );
+  });
+
+  it("is one click from the agent's page", async () => {
+    await page.getByRole('link', { name: 'Agent’s page' }).click();
+    await page.getByRole('link', { name: 'explorer' }).waitFor();
+  });
+});

@@ -1,0 +1,14 @@
+// Takes the README's picture of the explorer: `npm run picture`. It needs Chromium.
+
+import { fileURLToPath } from 'node:url';
+import { launchChromium } from '../test/support/chromium.js';
+
+const browser = await launchChromium();
+try {
+  const page = await browser.newPage({ viewport: { width: 1_200, height: 740 }, reducedMotion: 'reduce' });
+  await page.goto(new URL('../dist/page/explorer.html', import.meta.url).href);
+  await page.getByText('Found in').waitFor();
+  await page.screenshot({ path: fileURLToPath(new URL('../docs/explorer.png', import.meta.url)) });
+} finally {
+  await browser.close();
+}
