@@ -19,7 +19,7 @@ const SOURCE = `(incumbent, candidate) => {
 const arbiters = {
   vectorClock: {
     title: 'Vector clock',
-    rule: 'The default. The contact with the higher version wins, whichever was registered last.',
+    rule: 'The default. The higher vectorClock wins. A node normally counts it up with each new version, and a tie is broken by content.',
     inputs: [
       { vectorClock: 2, data: { url: 'http://a' } },
       { vectorClock: 1, data: { url: 'http://b' } },
@@ -50,9 +50,8 @@ export function ConflictPart() {
     <section id="conflict" aria-label="A conflict" aria-busy={of !== conflict}>
       <h2>When two contacts disagree, an arbiter decides</h2>
       <p class="lead">
-        What a node registers is a <i>contact</i>. Here, nodes A and B each register one for <b>billing</b>{' '}
-        before they have met. There is no vote and no leader: every node applies the same function, the{' '}
-        <i>arbiter</i>. Edit anything below.
+        Nodes A and B each register a contact for <b>billing</b> before they have met. There is no vote and no
+        leader: every node applies the same function, the <i>arbiter</i>. Edit anything below.
       </p>
       <fieldset class="controls" aria-label="Arbiter">
         {(Object.keys(arbiters) as Conflict['arbiter'][]).map((name) => (
@@ -104,7 +103,7 @@ export function ConflictPart() {
 
 function verdictOf({ result, winner }: Settled): string {
   if (result === undefined) return 'nothing';
-  return winner < 0 ? 'a merge of both' : `the contact of ${NODES[winner]}`;
+  return winner < 0 ? 'a new contact, made by the arbiter' : `the contact of ${NODES[winner]}`;
 }
 
 interface EditorProps {

@@ -47,9 +47,9 @@ export function HopsPart() {
     <section id="hops" aria-label="Hops">
       <h2>How many hops does it take?</h2>
       <p class="lead">
-        Each hop cuts the distance by half or more, so hops grow only with the logarithm of the number of
-        nodes. A larger <i>k</i> saves hops, and costs larger tables. A larger <i>alpha</i> gets past slow
-        nodes, and costs requests. Each chart is a new network and a hundred lookups.
+        On average, a hop more than halves the distance, so hops grow only with the logarithm of the number of
+        nodes. A larger <i>k</i> saves hops, and costs larger tables and more copies. A larger <i>alpha</i>{' '}
+        gets past slow nodes, and costs requests. Each chart is a new network and a hundred lookups.
       </p>
       <div class="thirds">
         {sliders.map(({ name, meaning, ...range }) => (
@@ -85,7 +85,7 @@ export function HopsPart() {
 const titleOf = ({ nodes, k, alpha }: Settings) => `${nodes} nodes, k = ${k}, alpha = ${alpha}`;
 
 function Chart({ run, mostHops }: { readonly run: Distribution; readonly mostHops: number }) {
-  const { counts, missed, meanRequests, meanContacts } = run;
+  const { counts, missed, meanResponses, meanContacts } = run;
   const rows = Array.from(
     { length: mostHops },
     (_, index) => [counted(index + 1, 'hop'), counts[index + 1] ?? 0] as const,
@@ -109,7 +109,7 @@ function Chart({ run, mostHops }: { readonly run: Distribution; readonly mostHop
         </tbody>
       </table>
       <p class="note">
-        On average <b>{mean.toFixed(2)} hops</b> and {meanRequests.toFixed(1)} requests. A node knows{' '}
+        On average <b>{mean.toFixed(2)} hops</b> and {meanResponses.toFixed(1)} responses. A node knows{' '}
         {Math.round(meanContacts)} others.
       </p>
     </div>

@@ -24,9 +24,10 @@ export function LookupPart({ session }: Pick<Props, 'session'>) {
     <section id="lookup" tabIndex={-1} aria-label="A lookup">
       <h2>Finding a name without a central server</h2>
       <p class="lead">
-        Every node and every name has a key, the hash of its id. A name is kept by the nodes whose keys are
-        closest to its own, by XOR. To find it, a node asks the closest nodes it knows, and they name closer
-        ones. That is Kademlia.
+        Every node and every name has a key of {KEY_BITS} bits, and the distance of two keys is their XOR. A
+        name’s <i>contact</i> says where it runs, and is kept by the <i>k</i> = {SETTINGS.k} closest nodes. To
+        find it, a node asks the closest nodes it knows. They name closer ones, which it asks next. That is
+        Kademlia.
       </p>
       <form class="controls" onSubmit={onSubmit}>
         <input
@@ -80,8 +81,8 @@ function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props
       <ul class="legend">
         <li class="asker">sends all requests</li>
         <li class="asked">was asked</li>
-        <li class="holder">was given the name</li>
-        <li class="named">knew of</li>
+        <li class="holder">was given the contact</li>
+        <li class="named">named the next one to ask</li>
         <li>Click a node to look inside.</li>
       </ul>
     </div>
@@ -125,12 +126,14 @@ function Steps({ session, lookup }: Props) {
             </span>
             <Key id={step.id} shared={KEY_BITS - step.distanceBits} />
             <small class={step.type === 'failed' ? 'fault' : ''}>{responseOf(step, steps)}</small>
-            <small>distance: {step.distanceBits} bits</small>
+            <small>
+              distance &lt; 2<sup>{step.distanceBits}</sup>
+            </small>
           </li>
         ))}
       </ol>
       <p class="outcome" role="status">
-        {isOver && <Outcome session={session} lookup={lookup} />}
+        {isOver && !session.isOutdated && <Outcome session={session} lookup={lookup} />}
       </p>
     </div>
   );
@@ -143,11 +146,13 @@ function responseOf({ id, type, found, named = 0 }: LookupStep, steps: readonly 
   return `It names ${counted(named, 'node')}${next.length > 0 ? `, among them ${next.join(', ')}` : ''}.`;
 }
 
-function Outcome({ session, lookup: { asker, steps, found, isCached } }: Props) {
+function Outcome({ session, lookup: { asker, steps, found, isCached, holders } }: Props) {
   if (found === undefined)
     return (
       <>
-        <b>Not found.</b> The closest running nodes do not have the name. Register it, and find it again.
+        <b>Not found.</b> The closest running nodes do not have the name.
+        {holders.length > 0 && ' Given time, its host would announce it again.'} Register it, and then find
+        it.
       </>
     );
   return (

@@ -23,8 +23,8 @@ export function NodePart({ session, id, contacts }: Props) {
     <section id="node" tabIndex={-1} aria-label="A node">
       <h2>Inside {nameOf(id)}: its k-buckets</h2>
       <p class="lead">
-        A node has one bucket for each distance, and keeps at most <i>k</i> contacts in each; here <i>k</i> is{' '}
-        {SETTINGS.k}. So it knows its neighbours well, and few of the many nodes far away. {nameOf(id)}{' '}
+        A node has one bucket for each stripe below, and keeps the contacts of at most <i>k</i> = {SETTINGS.k}{' '}
+        nodes in each. So it knows its neighbours well, and few of the many nodes far away. {nameOf(id)}{' '}
         {dead.has(id) ? 'is dead. It knew' : 'knows'} {contacts.length} of the other {others.length} nodes.
       </p>
       <div class="controls">
@@ -78,7 +78,7 @@ function Buckets({ session, id, contacts }: Props) {
     <table class="buckets">
       <thead>
         <tr>
-          <th>id</th>
+          <th>id, in base64</th>
           <th>data</th>
           <th>transport</th>
         </tr>

@@ -19,6 +19,8 @@ export class Session {
   lookup: Lookup | undefined;
   /** How many steps of the lookup are shown. */
   shown = 0;
+  /** A registration or a failure has come after the lookup. */
+  isOutdated = false;
   selected: { readonly id: string; readonly contacts: readonly Contact[] } | undefined;
   notice: { readonly text: string; readonly isFault?: boolean } | undefined;
   readonly #engine: Engine;
@@ -54,6 +56,7 @@ export class Session {
   register(name: string): Promise<void> {
     return this.#act(async () => {
       const host = nameOf(await this.#engine.call('register', name, this.#asker));
+      this.isOutdated = true;
       this.notice = {
         text: `${host} has registered the name at the ${SETTINGS.k} nodes closest to it. Now find it.`,
       };
@@ -88,6 +91,7 @@ export class Session {
   async #begin(lookup: Lookup): Promise<void> {
     await this.#select(this.selected?.id ?? lookup.asker);
     this.lookup = lookup;
+    this.isOutdated = false;
     this.show(matchMedia('(prefers-reduced-motion: reduce)').matches ? lookup.steps.length : 1, true);
   }
 
@@ -98,6 +102,7 @@ export class Session {
   async #act(action: () => Promise<void>): Promise<void> {
     this.notice = undefined;
     await action().catch(({ message }: Error) => {
+      this.isOutdated = true;
       this.notice = { text: message, isFault: true };
     });
     this.#onChange();

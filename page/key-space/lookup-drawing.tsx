@@ -28,7 +28,7 @@ export function LookupDrawing({ asker, steps, shown = steps.length, classOf, ...
   return (
     <KeySpace
       {...props}
-      description={`The lookup has come this way: ${named.map(props.nameOf).join(', ')}.`}
+      description={`${props.nameOf(asker)} has asked ${past.map(({ id }) => props.nameOf(id)).join(', ') || 'no node'}.`}
       classOf={(id) => `${classes.get(id) ?? ''} ${classOf?.(id) ?? ''}`}
       named={named}
       arrows={past.map((step) => ({ from: step.toldBy ?? asker, to: step.id, class: classOfStep(step) }))}

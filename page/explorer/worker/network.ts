@@ -26,7 +26,7 @@ export interface Distribution extends Settings {
   /** The number of lookups, by their hops. */
   readonly counts: readonly number[];
   readonly missed: number;
-  readonly meanRequests: number;
+  readonly meanResponses: number;
   readonly meanContacts: number;
 }
 
@@ -75,6 +75,7 @@ export class Network {
 
   /** Registers the name at one of the nodes that are far from it, and resolves to that node. */
   async register(name: string, notAt?: string): Promise<string> {
+    if (this.nodes.has(idOf(name))) throw new Error('That is the name of a node. You can find it as it is.');
     const ids = this.#farthestFirst(name);
     const host = ids.find((id) => id !== notAt) ?? (notAt as string);
     await this.#simulation.run(
@@ -125,7 +126,7 @@ export class Network {
 
   async measure(): Promise<Distribution> {
     const counts: number[] = [];
-    let [requests, missed] = [0, 0];
+    let [responses, missed] = [0, 0];
     for (let index = 0; index < LOOKUPS; index++) {
       const name = `name-${Math.floor(index / LOOKUPS_OF_A_NAME)}`;
       if (!this.#holders.has(name)) await this.register(name);
@@ -133,14 +134,14 @@ export class Network {
       const hops = steps.at(-1)?.hop ?? 0;
       if (found === undefined) missed++;
       else counts[hops] = (counts[hops] ?? 0) + 1;
-      requests += steps.length;
+      responses += steps.length;
     }
     const contacts = this.#living.reduce((sum, id) => sum + this.#node(id).routing.size, 0);
     return {
       ...this.#settings,
       counts: Array.from(counts, (count) => count ?? 0),
       missed,
-      meanRequests: requests / LOOKUPS,
+      meanResponses: responses / LOOKUPS,
       meanContacts: contacts / this.#living.length,
     };
   }

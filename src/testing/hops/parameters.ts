@@ -214,7 +214,7 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
   diverse: { about: 'spread the entries of a bucket over its sub-ranges', ...modelSwitch },
   beta: { about: 'contacts in a response (default: k)', values: integer(1, MAX_K), mode: 'model' },
   bits: {
-    about: 'bits that each hop resolves at least: b in the Kademlia paper (default: 1)',
+    about: 'bits of a digit: b in the Kademlia paper (default: 1)',
     values: integer(1, 8),
     mode: 'model',
   },

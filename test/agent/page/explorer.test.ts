@@ -82,7 +82,7 @@ describe('the explorer', () => {
       );
       expect(await steps().nth(index).textContent())
         .to.include(`Hop ${hop}: asks ${atob(id)}`)
-        .and.include(`${distanceBits} bits`)
+        .and.include(`< 2${distanceBits}`)
         .and.include(found ? 'returns the contact' : `names ${named} node`);
     }
     expect(await attributes('.holder.on-way', 'data-id')).to.eql([traced.at(-1)?.id]);

@@ -165,7 +165,7 @@ describe('the page of an agent', () => {
     await page.keyboard.type('printer\n');
     await page.getByText('printer was found after 1 hop').waitFor();
     await page.getByRole('listitem').filter({ hasText: 'south' }).getByText('returned the contact').waitFor();
-    await page.getByRole('img', { name: 'The lookup has come this way: north, south.' }).waitFor();
+    await page.getByRole('img', { name: 'north has asked south.' }).waitFor();
   });
 
   it('offers the instances of a service whose name is traced', async () => {
