@@ -53,14 +53,11 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 }
 
 /** Runs mocha, and resolves to its results. A higher `niceness` leaves the processors to the other lane. */
-async function run(lane, args, niceness) {
+async function run(lane, args, niceness, env = {}) {
   const path = join(folder, `${lane}.json`);
-  // With coverage, the simulations at their full sizes would take half an hour on two cores.
-  const size =
-    lane === 'virtual time' && process.env.NODE_V8_COVERAGE ? { DISGOVER_TEST_FULL: undefined } : {};
   const child = spawn(process.execPath, [mocha, ...args, ...options], {
     cwd: root,
-    env: { ...process.env, ...size, DISGOVER_TEST_LANE: lane, DISGOVER_TEST_RESULTS: path },
+    env: { ...process.env, ...env, DISGOVER_TEST_LANE: lane, DISGOVER_TEST_RESULTS: path },
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   children.push(child);
@@ -75,6 +72,20 @@ async function run(lane, args, niceness) {
   return results;
 }
 
+async function runInVirtualTime() {
+  const args = ['--parallel', `--jobs=${Math.max(2, cores)}`, ...filter];
+  if (!process.env.NODE_V8_COVERAGE) return [await run('virtual time', [...args, ...computing], 4)];
+  // The simulations at their full sizes would add half an hour on two cores.
+  const quick = { DISGOVER_TEST_FULL: undefined };
+  // Recording slows whole networks down the most, so the other tests must reach the coverage without them.
+  const networks = computing.filter((file) => /^test\/(?:scenarios|histories|proof)\//.test(file));
+  const others = computing.filter((file) => !networks.includes(file));
+  return [
+    await run('virtual time', [...args, ...others], 4, quick),
+    await run('simulations', [...args, ...networks], 4, { ...quick, NODE_V8_COVERAGE: '' }),
+  ];
+}
+
 // Node needs 90 ms to read these certificates, in each of a thousand processes. Only the package test needs
 // them.
 if (!hasFiles) delete process.env.NODE_EXTRA_CA_CERTS;
@@ -82,11 +93,8 @@ if (!hasFiles) delete process.env.NODE_EXTRA_CA_CERTS;
 const lanes = await Promise.all(
   hasFiles
     ? [run('tests', [])]
-    : [
-        run('real time', ['--parallel', `--jobs=${cores + 1}`, ...filter, ...waiting]),
-        run('virtual time', ['--parallel', `--jobs=${Math.max(2, cores)}`, ...filter, ...computing], 4),
-      ],
-);
+    : [run('real time', ['--parallel', `--jobs=${cores + 1}`, ...filter, ...waiting]), runInVirtualTime()],
+).then((results) => results.flat());
 const passed = lanes.reduce((sum, lane) => sum + lane.passed, 0);
 const failed = lanes.flatMap((lane) => lane.failed);
 const skipped = lanes.flatMap((lane) => lane.skipped);

@@ -21,7 +21,7 @@ export function resolve(specifier, context, next) {
   return url === undefined ? next(specifier, context) : { url: url.href, shortCircuit: true };
 }
 
-/** Each test process loads about a thousand files, so they share the compiled ones. There is one entry for each file. */
+/** Each test process loads about a thousand files, so they share the compiled ones. A file has one entry for runs with coverage, and one for others. */
 const cache = new URL('../node_modules/.cache/typescript/', import.meta.url);
 const lockFile = new URL('../package-lock.json', import.meta.url);
 const hashOf = (...texts) => createHash('sha256').update(texts.join('\0')).digest('hex');
@@ -33,7 +33,7 @@ export async function load(url, context, next) {
   if (loader === undefined) return next(url, context);
   const sourcefile = fileURLToPath(url);
   const text = readFileSync(sourcefile, 'utf8');
-  const entry = fileURLToPath(new URL(hashOf(url), cache));
+  const entry = fileURLToPath(new URL(hashOf(url, hasSources), cache));
   const stamp = `// ${hashOf(compiler, text)}\n`;
   let source = readEntry(entry);
   if (!source.startsWith(stamp)) {
