@@ -1,6 +1,6 @@
 // A handle is a token that a client sends with its writes, so that they act only on its own registration. It has enough
-// fields to detect, even after the record is gone, that a later registration has replaced it. Records are compared by
-// `handle`, which never changes. The rows of other agents lack that number, and are compared by `stamp`.
+// fields to detect, even after the record is gone, that a later registration has replaced it. The number `handle`
+// never changes. The rows of other agents lack it, and are compared by `stamp` alone.
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import type { Terms } from './record.js';
@@ -15,6 +15,10 @@ export function writeHandle({ handle, stamp, isStandby }: Handle): string {
 export const firstHandle = (place: number): Handle => ({ handle: place, stamp: 0 });
 
 export const isFirst = (held: Handle | undefined): boolean => held?.stamp === 0;
+
+/** When a registration began, or was promoted. The stamp of a standby is only the time of its last put. */
+export const placeOf = ({ handle, stamp, isStandby }: Handle): number =>
+  isStandby ? handle : Math.max(handle, stamp);
 
 /** @throws DisgoverError `ERR_BAD_REQUEST`. */
 export function readHandle(text: string): Handle {

@@ -3,7 +3,7 @@
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import { type Contact, type ContactId, type ContactInput, DisgoverError } from '../../index.js';
-import { type Handle, isFirst, readHandle } from './handle.js';
+import { type Handle, isFirst, placeOf, readHandle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { type Rivals, repeats } from './rivals.js';
@@ -88,8 +88,10 @@ export class Preconditions {
 
   /** An earlier record may come from a backup, or from a replaced process that has registered again. */
   #replacesRecord(held: Handle, record: RegistrationRecord): boolean {
-    if (isFirst(held)) return held.handle > record.handle;
-    return this.#deps.stamps.follows(held.handle, record.handle);
+    // A stamp just above the handle's may be a predecessor's, which had to pass the tombstone of this very registration.
+    const isClose = Math.abs(placeOf(held) - placeOf(record)) <= MAX_LOST_PUTS;
+    const [own, other] = isClose ? [held.handle, record.handle] : [placeOf(held), placeOf(record)];
+    return isFirst(held) ? own > other : this.#deps.stamps.follows(own, other);
   }
 
   /** The row of a program has no stamp. Only a first put replaces it. */

@@ -242,8 +242,11 @@ export class Registry implements RowListener {
   /** Renews the lease, and passes the TTL checks. Resolves to `undefined` if this agent has neither. */
   renew(id: ContactId, options: WriteOptions = {}): Promise<Lease | undefined> {
     return this.#order.run(id, async () => {
-      const record =
-        this.#preconditions.check(id, options) && (await this.#records.apply(id, { type: 'renew' }));
+      const before = this.#preconditions.check(id, options);
+      // A record from a backup may lack the client's last put, which the client then has to repeat.
+      if (!before || (options.handle !== undefined && readHandle(options.handle).stamp > before.stamp))
+        return undefined;
+      const record = await this.#records.apply(id, { type: 'renew' });
       return record && leaseOf(record);
     });
   }

@@ -130,6 +130,44 @@ describe('the place of a process', () => {
     }),
   );
 
+  it(
+    'is after that of an expired primary at the same agent, once it is promoted',
+    story(async ({ a, sleep }) => {
+      const standby = handleOf(await put(a, 'api', { data: 'spare', standby: true }));
+      const primary = handleOf(await register(a, 'primary'));
+      await sleep(11_000);
+      const promoted = handleOf(await register(a, 'spare', standby));
+      expect([await renew(a, primary), await renew(a, promoted)]).to.deep.equal([SUPERSEDED, 200]);
+    }),
+  );
+
+  it(
+    'outlasts a backup from before its promotion',
+    story(async ({ a, sleep, agreed }) => {
+      const standby = handleOf(await put(a, 'api', { data: 'spare', standby: true, ttl: 60 }));
+      const backup = a.disk.flushed;
+      const promoted = handleOf(await register(a, 'primary', standby));
+      await a.stop();
+      a.disk.flushed = backup;
+      await a.start();
+      expect(await renew(a, promoted)).to.equal('404 ERR_CONTACT_NOT_FOUND');
+      const again = handleOf(await register(a, 'primary', promoted));
+      await sleep(1_000);
+      expect([await renew(a, again), await agreed('api')]).to.deep.equal([200, 'primary']);
+    }),
+  );
+
+  it(
+    'outlasts a delete, even if its predecessor registers again first',
+    story(async ({ a, b, sleep }) => {
+      const [old, next] = [handleOf(await register(a, 'old')), handleOf(await register(a, 'new'))];
+      await sleep(1_000);
+      await remove(b, 'api');
+      const again = handleOf(await register(a, 'old', old));
+      expect([outcome(await register(a, 'new', next)), await renew(a, again)]).to.eql([200, SUPERSEDED]);
+    }),
+  );
+
   for (const forged of ['zzzzzzzzzzz.0', 'zzzzzzzzzz.zzzzzzzzzz'])
     it(
       `is no later than the present with the forged handle ${forged}`,
