@@ -13,7 +13,7 @@ import { consulId, hasConsulId } from './consul-id.js';
 import { digestOf, filledFields, type Given, nextVersion, versionAfter } from './contact-versions.js';
 import { awaitsProbe, type RegistrationRecord, type Terms } from './record.js';
 import type { Records } from './records.js';
-import type { Rivals } from './rivals.js';
+import { isLiving, type Rivals } from './rivals.js';
 import { type SingleCheck, withCheckList } from './single-check.js';
 import type { Stamps } from './stamps.js';
 
@@ -111,7 +111,7 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
 
 /** A record that was written while the clock was far ahead goes behind a rival that has not seen it. */
 function withTrustedStamp({ rivals, stamps }: RestoreDeps, record: RegistrationRecord): RegistrationRecord {
-  for (const { state } of rivals.of(record.contact))
+  for (const { state } of rivals.of(record.contact).filter(isLiving))
     if (state && state.stamp < record.stamp && !stamps.follows(record.stamp, state.stamp))
       return { ...record, stamp: state.stamp - 1 };
   return record;
