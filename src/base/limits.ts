@@ -48,10 +48,8 @@ export const limits = Object.freeze({
   frameMs: 10_000,
   idleMs: 60_000,
   idleMostMs: 86_400_000,
-  /** The default of the option `maxSessions`, and its range. */
+  /** The default of the option `maxSessions`. */
   sessions: 512,
-  sessionsLeast: 128,
-  sessionsMost: 65_536,
   unprovedSessions: 64,
   dials: 32,
   /** The delay before a peer's next address is dialled in parallel (RFC 8305's connection attempt delay). */
@@ -382,3 +380,7 @@ export const limits = Object.freeze({
   /** The highest change number that peers may report for our earlier run. Later ones stay safe integers. */
   rememberedNumber: 2 ** 52,
 });
+
+/** The range of the option `maxSessions`. It is not in `limits`, because that object is public. */
+export const FEWEST_SESSIONS = 128;
+export const MOST_SESSIONS = 65_536;

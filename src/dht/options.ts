@@ -22,7 +22,7 @@ import { DisgoverError, quote, typeName } from '../base/errors.js';
 import { utf8 } from '../base/id/bytes.js';
 import { type ContactId, parseContactId } from '../base/id/contact-id.js';
 import { Identity } from '../base/identity/identity.js';
-import { limits } from '../base/limits.js';
+import { FEWEST_SESSIONS, limits, MOST_SESSIONS } from '../base/limits.js';
 import { badOption, checkInteger } from '../base/option-checks.js';
 import { checkOptionNames, unknownName } from '../base/option-names.js';
 import { catchRejection } from '../base/runtime/catch-rejection.js';
@@ -389,7 +389,7 @@ function resolveTuning(options: DisgoverOptions) {
   checkInteger('replicas', replicas, 1, k);
   checkInteger('heldBytes', heldBytes, limits.frameBytes, limits.heldBytesMost);
   checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
-  checkInteger('maxSessions', maxSessions, limits.sessionsLeast, limits.sessionsMost);
+  checkInteger('maxSessions', maxSessions, FEWEST_SESSIONS, MOST_SESSIONS);
   checkDuration('refreshMs', refreshMs, limits.refreshLeastMs, limits.refreshMostMs);
   if (sessionIdleMs !== undefined)
     checkDuration('sessionIdleMs', sessionIdleMs, limits.idleMs, limits.idleMostMs);

@@ -1,7 +1,7 @@
 // All configuration keys. Flags, environment variables, the TOML file, its example, the table in
 // docs/AGENT.md and most options of the agent derive from this table.
 
-import { limits } from '../../base/limits.js';
+import { FEWEST_SESSIONS, limits, MOST_SESSIONS } from '../../base/limits.js';
 import { defaultSizes, orderRanges } from '../../control/orders/order-sizes.js';
 import type { AgentOptions } from '../agent.js';
 import type { HttpLimits } from '../http/options.js';
@@ -212,7 +212,7 @@ export const keys = {
     default: `\`${limits.heldBytes}\``,
     example: String(limits.heldBytes * 4),
   }),
-  max_sessions: one(integer(limits.sessionsLeast, limits.sessionsMost), {
+  max_sessions: one(integer(FEWEST_SESSIONS, MOST_SESSIONS), {
     flag: '--max-sessions <number>',
     option: 'node.maxSessions',
     commands: 'node',

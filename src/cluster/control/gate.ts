@@ -3,7 +3,7 @@
 
 import type { Admission } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
+import { MOST_SESSIONS } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { areRelated, type Decisions } from './decisions.js';
 import { greetingOf, type Pass, passIn, VERSION } from './greeting.js';
@@ -13,7 +13,7 @@ const GRACE_MS = 60_000;
 /** How long a trusted peer counts as a member without being admitted. */
 export const TRUST_MS = 15_000;
 /** Twice as many as there can be sessions. */
-const MAX_PEERS = 2 * limits.sessionsMost;
+const MAX_PEERS = 2 * MOST_SESSIONS;
 
 export interface GateDeps {
   readonly own: ContactId;
