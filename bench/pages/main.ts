@@ -2,6 +2,7 @@
 // another Node.js process, and connect over real WebSockets.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FEWEST_SESSIONS, MOST_SESSIONS } from '../../src/base/limits.js';
 import { Child } from '../../test/support/processes/child.js';
 import { file, type Given, integer } from '../../test/support/runs/flags.js';
 import { digits, printTable } from '../../test/support/runs/report.js';
@@ -10,7 +11,7 @@ import type { Calls } from './program.js';
 
 export const flags = {
   pages: integer(1, 20_000, 'pages, each with one registration', 2_000),
-  'max-sessions': integer(128, 65_536, 'the option maxSessions of the server', 4_096),
+  'max-sessions': integer(FEWEST_SESSIONS, MOST_SESSIONS, 'the option maxSessions of the server', 4_096),
   quiet: integer(1, 3_600, 'seconds between the last registration and the finds', 70),
   json: file('where the results are written'),
 };

@@ -140,8 +140,9 @@ function useOutcome(conflict: Conflict) {
     };
     const giveUp = () => engine?.stop(`The arbiter has not returned within ${MAX_SECONDS} seconds.`);
     let timer = setTimeout(() => {
-      engine = new Engine(() => {
-        if (conflict.arbiter === 'own') timer = setTimeout(giveUp, 1_000 * MAX_SECONDS);
+      engine = new Engine((isInOwnCode) => {
+        clearTimeout(timer);
+        if (isInOwnCode) timer = setTimeout(giveUp, 1_000 * MAX_SECONDS);
       });
       engine
         .call('settle', conflict)

@@ -21,13 +21,18 @@ export interface Settled {
   readonly winner: number;
 }
 
+/** Called before and after the user's code runs, so that the page can end an endless loop. */
+type OnOwnCode = (isRunning: boolean) => void;
+
 const NAME = 'billing';
 const NODES = ['A', 'B'];
 
-export async function settle({ arbiter, source, inputs }: Conflict): Promise<Settled> {
-  const options = { vectorClock, gSet: () => gSet({ path: 'workers' }), own: () => compiled(source) }[
-    arbiter
-  ]();
+export async function settle({ arbiter, source, inputs }: Conflict, onOwnCode: OnOwnCode): Promise<Settled> {
+  const options = {
+    vectorClock,
+    gSet: () => gSet({ path: 'workers' }),
+    own: () => compiled(source, onOwnCode),
+  }[arbiter]();
   const simulation = new Simulation();
   const faults: string[] = [];
   const start = async (name: string, seeds: readonly Disgover[] = []) => {
@@ -65,16 +70,25 @@ function objectOf(text: string): object {
 }
 
 /** An arbiter also gets the contacts of the nodes themselves. The user's function is spared those. */
-function compiled(source: string): Partial<DisgoverOptions> {
+function compiled(source: string, onOwnCode: OnOwnCode): Partial<DisgoverOptions> {
+  const watched = <Result>(run: () => Result): Result => {
+    onOwnCode(true);
+    try {
+      return run();
+    } finally {
+      onOwnCode(false);
+    }
+  };
   let own: ArbiterFunction;
   try {
-    own = new Function(`'use strict'; return (${source.replace(/;\s*$/, '')}\n)`)();
+    own = watched(() => new Function(`'use strict'; return (${source.replace(/;\s*$/, '')}\n)`)());
   } catch (error) {
     throw new Error(`The arbiter does not compile: ${error}`);
   }
   if (typeof own !== 'function')
     throw new Error('The arbiter must be a function: (incumbent, candidate) => …');
   return {
-    arbiter: (incumbent, candidate) => (candidate.id === idOf(NAME) ? own(incumbent, candidate) : candidate),
+    arbiter: (incumbent, candidate) =>
+      candidate.id === idOf(NAME) ? watched(() => own(incumbent, candidate)) : candidate,
   };
 }

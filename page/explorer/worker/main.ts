@@ -19,10 +19,8 @@ const calls = {
   kill: (id: string) => network.kill(id),
   contactsOf: (id: string) => network.contactsOf(id),
   measure: () => network.measure(),
-  settle(conflict: Conflict) {
-    send({ progress: 0 });
-    return settle(conflict);
-  },
+  /** Its progress is 1 while the user's function runs, and otherwise 0. */
+  settle: (conflict: Conflict) => settle(conflict, (isRunning) => send({ progress: Number(isRunning) })),
 };
 
 export type Calls = typeof calls;

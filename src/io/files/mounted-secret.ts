@@ -1,5 +1,5 @@
-// Recognises a secret that Kubernetes, Docker Swarm or systemd has mounted for this process. Its mode cannot be changed,
-// and does not say who can read it, because other users of the machine cannot reach the mount. Node only.
+// Recognises a secret that Kubernetes, Docker Swarm or systemd has mounted for this process. Such a file needs no
+// warning about its permissions: other users cannot reach the mount, and `chmod` would fail there. Node only.
 
 import { readFile, realpath } from 'node:fs/promises';
 
