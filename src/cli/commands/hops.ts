@@ -120,7 +120,8 @@ async function run(
   try {
     const sweep = { ...plan, cells, latency: matrix, arbiter, arbiterDigest, saved };
     const results = await runSweep(sweep, context);
-    const origin = { version, command: commandOf(flags), latency, arbiter, warnings };
+    const command = commandOf(flags) + (across ? ` --x-axis ${flagOf(across).slice(2)}` : '');
+    const origin = { version, command, latency, arbiter, warnings };
     const contents = new Map<string, string | Iterable<string>>();
     if (csvPath) contents.set(csvPath, csvOf(results, origin));
     if (summaryPath) contents.set(summaryPath, summaryOf(results, origin));

@@ -184,6 +184,10 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
     ['found', "a reply had the target's contact, or the asker had it; the costs are those of these lookups"],
     ['hops', 'the depth of that reply: 1 from a node that the asker knew, 0 if no reply was needed'],
     ['round trips', `the time until then, divided by the network's median round trip${unit}`],
+    dimensionsOf(results).includes('rounds') && [
+      'rounds',
+      'such a cell counts rounds as its round trips, without timeouts: do not compare them with times',
+    ],
     results.some(({ figures }) => figures.recall) && [
       'to end',
       `until the ${holders} living nodes had answered, or the lookup gave up; recall is the share that did`,

@@ -47,6 +47,30 @@ describe('the results of a sweep', () => {
     expect(plot?.series[0]?.points.map(({ y }) => y)).to.deep.equal([10, 10, 60, 90]);
   });
 
+  const titlesOf = (text: string) =>
+    [...text.matchAll(/<title>([^:<]* by [^:<]*):/g)].map(([, title]) => title);
+  const reportOf = async (options: object) =>
+    reportPage(await measureHops({ model: true, nodes: 50, k: 4, lookups: 2, ...options }), origin);
+
+  it('have rounds and times in separate plots', async () => {
+    const mixed = await reportOf({ plain: true, rounds: [false, true], dead: [0, 0.1] });
+    const times = plotsIn(mixed).filter((plot) => plot.includes('median round trips'));
+    expect(times.map((plot) => plot.match(/stroke-width="1.6"/g)?.length)).to.deep.equal([2, 4]);
+    expect(titlesOf(mixed)).to.include('rounds (mean) by share of dead nodes');
+  });
+
+  it('have means over designs, which are sorted and all named', async () => {
+    const sizes = ['8', '16', '32:16:8', '64:32:16:8', '128:64:32:16:8'];
+    const [plot] = plotsIn(await reportOf({ sizes: sizes.toReversed() }));
+    expect(plot?.match(/(?<="middle">)[\d:]+(?=<)/g)).to.deep.equal(sizes);
+  });
+
+  it('show what a small beta costs', async () => {
+    expect(titlesOf(await reportOf({ beta: [1, 4] }))).to.include(
+      'recall (mean) by contacts in a response, beta',
+    );
+  });
+
   it('say that the means leave out the misses, and give the share of found targets an interval', () => {
     const missing = reportPage(
       results.map((result) => ({ ...result, found: 1, foundInterval: 0.25 })),

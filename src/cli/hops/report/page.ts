@@ -3,6 +3,7 @@
 import type { HopsResult } from '../../../testing/hops/measure-hops.js';
 import {
   type CellField,
+  dimensionsOf,
   figuresTable,
   foundText,
   glossaryOf,
@@ -12,7 +13,7 @@ import {
   titleOf,
 } from '../labels.js';
 import { element, figure, framed, row, table } from './frame.js';
-import { cumulativePlots, histogramPlots, type Trend, timePlots, trendPlots } from './plots.js';
+import { cumulativePlots, histogramPlots, type Trend, timePlots, trendPlots, usualAxisOf } from './plots.js';
 import { escapeText } from './svg.js';
 import { tradeOffPlots } from './trade-off.js';
 
@@ -26,7 +27,12 @@ const trends: readonly Trend[] = [
   trendOf('hops', 'hops (mean)'),
   trendOf('requests', 'requests (mean)'),
   { label: 'dials (mean)', measured: ({ figures }) => figures.dials },
-  trendOf('roundTrips', 'mean time (median round trips)'),
+];
+
+/** A small `beta` hardly changes the hops. It saves bytes, and misses some of the closest nodes. */
+const betaTrends: readonly Trend[] = [
+  { label: 'bytes (mean)', measured: ({ figures }) => figures.bytes },
+  { label: 'recall (mean)', max: 1, measured: ({ figures }) => figures.recall },
 ];
 
 const kilobytesOf = (name: 'upkeepBytes' | 'joinBytes' | 'registerBytes', label: string): Trend => ({
@@ -46,6 +52,7 @@ const trafficTrends: readonly Trend[] = [
 
 const found: Trend = {
   label: 'targets found (%)',
+  max: 100,
   measured: ({ found, foundInterval = 0, cell }) => ({
     mean: (100 * found) / cell.lookups,
     interval: 100 * foundInterval,
@@ -78,9 +85,18 @@ function tradeOff(results: readonly HopsResult[]): string[] {
     : [element('h2', 'Cost against latency'), element('p', text), row(plots.map(figure))];
 }
 
-function ofSweep(results: readonly HopsResult[], origin: Origin, across?: CellField): string[] {
+function ofSweep(results: readonly HopsResult[], origin: Origin, across = usualAxisOf(results)): string[] {
   const hasMisses = results.some(({ found, cell }) => found < cell.lookups);
-  const costs = trends.flatMap((trend) => trendPlots(results, trend, across));
+  // A round does not wait for a dead node's timeout, so rounds and times must not share an axis.
+  const inRounds = results.filter(({ cell }) => cell.rounds);
+  const inTime = results.filter(({ cell }) => !cell.rounds);
+  const ofBeta = dimensionsOf(results).includes('beta') ? betaTrends : [];
+  const costs = [
+    ...[...trends, ...ofBeta].flatMap((trend) => trendPlots(results, trend, across)),
+    ...trendPlots(inTime, trendOf('roundTrips', 'mean time (median round trips)'), across),
+    ...trendPlots(inRounds, trendOf('roundTrips', 'rounds (mean)'), across),
+  ];
+  const times = [inTime, inRounds].filter(({ length }) => length > 0).flatMap(timePlots);
   const means = hasMisses
     ? [
         ...trendPlots(results, found, across),
@@ -98,7 +114,7 @@ function ofSweep(results: readonly HopsResult[], origin: Origin, across?: CellFi
     table(overviewTable(results)),
     element('h2', 'Plots'),
     element('p', `Error bars reach to each side by ${intervalText(results)}.`),
-    row([...means, ...traffic, ...timePlots(results), ...cumulativePlots(results)].map(figure)),
+    row([...means, ...traffic, ...times, ...cumulativePlots(results)].map(figure)),
     ...tradeOff(results),
     element('h2', 'Each cell'),
     ...cells,

@@ -10,6 +10,8 @@ export interface Trend {
   readonly label: string;
   readonly measured: (result: HopsResult) => { mean: number; interval?: number } | undefined;
   readonly ideal?: (result: HopsResult) => number;
+  /** The axis ends here, even if error bars reach higher. */
+  readonly max?: number;
 }
 
 const CURVE_POINTS = 200;
@@ -34,29 +36,32 @@ const units: Partial<Record<CellField, string>> = {
 const isNumeric = (field: CellField) =>
   field !== 'mode' && field !== 'seed' && 'min' in parameters[field].values;
 
-/** The number of nodes, or else the numeric parameter with the most values. */
-function usualAxisOf(results: readonly HopsResult[]): CellField | undefined {
+/** The number of nodes, or else the parameter with the most values, preferably a numeric one. */
+export function usualAxisOf(results: readonly HopsResult[]): CellField | undefined {
   const rank = (field: CellField) =>
     field === 'nodes' ? results.length + 1 : groupsOf(results, [field]).length;
-  return dimensionsOf(results)
-    .filter(isNumeric)
-    .sort((a, b) => rank(b) - rank(a))[0];
+  const fields = dimensionsOf(results).toSorted((a, b) => rank(b) - rank(a));
+  return fields.find(isNumeric) ?? fields[0];
 }
 
 /** Plots over one parameter. All share their axes. */
 export function trendPlots(
   results: readonly HopsResult[],
-  { label, measured, ideal }: Trend,
+  { label, measured, ideal, max = Infinity }: Trend,
   across = usualAxisOf(results),
 ): Plot[] {
   if (across === undefined || !results.some(measured)) return [];
-  const values = [...new Set(results.map(({ cell }) => cell[across]))];
+  const values = [...new Set(results.map(({ cell }) => cell[across]))].sort((a, b) =>
+    String(a).localeCompare(String(b), 'en', { numeric: true }),
+  );
+  // A line between two designs would suggest that there are others in between.
+  const kind = isNumeric(across) ? 'points' : 'scatter';
   const xOf = ({ cell }: HopsResult) =>
     isNumeric(across) ? (cell[across] as number) : values.indexOf(cell[across]);
   const x = isNumeric(across) ? axisAt(across, results.map(xOf)) : axisOfItems(spelled(across, ' '), values);
   const tops = results.flatMap((result) => {
     const { mean = 0, interval = 0 } = measured(result) ?? {};
-    return [mean + interval, ideal?.(result) ?? 0];
+    return [Math.min(mean + interval, max), ideal?.(result) ?? 0];
   });
   const y = axisOver(label, tops);
   const others = dimensionsOf(results).filter((field) => field !== across);
@@ -67,13 +72,13 @@ export function trendPlots(
         const figure = measured(result);
         return figure ? [{ x: xOf(result), y: figure.mean, interval: figure.interval }] : [];
       });
-      return { name, kind: 'points', style, points };
+      return { name, kind, style, points };
     });
     const references = lines.flatMap(({ members }, style): Series[] => {
       if (ideal === undefined) return [];
       const points = members.map((result) => ({ x: xOf(result), y: ideal(result) }));
       const name = lines.length === 1 ? 'ideal' : 'ideal (hollow markers)';
-      return [{ name: style === 0 ? name : undefined, kind: 'points', style, isReference: true, points }];
+      return [{ name: style === 0 ? name : undefined, kind, style, isReference: true, points }];
     });
     return { title, x, y, series: [...series, ...references] };
   });
@@ -82,7 +87,7 @@ export function trendPlots(
 /** The share of all lookups that have found their target by each time. */
 export function timePlots(results: readonly HopsResult[]): Plot[] {
   const x = axisOver(
-    'time (median round trips)',
+    results[0]?.cell.rounds ? 'rounds' : 'time (median round trips)',
     results.map(({ figures }) => figures.roundTrips?.p99 ?? 0),
   );
   const y = axisOver('lookups that have found the target (%)', [100]);

@@ -88,20 +88,22 @@ export function svgOf({ title, x, y, series, notes = [] }: Plot): string {
   );
   const top = ((legend.at(-1) ?? words.at(-1))?.top ?? 0) + 14;
   const bottom = top + HEIGHT;
-  const height = bottom + BELOW + LINE * notes.length + (notes.length > 0 ? 8 : 0);
   const across = (value: number) => round(LEFT + (RIGHT - LEFT) * Math.max(0, shareOf(x, value)));
   const up = (value: number) => round(bottom - HEIGHT * Math.min(1, Math.max(0, shareOf(y, value))));
 
-  let freeFrom = 0;
+  // A label that would touch its neighbour goes on a second row.
+  const freeFrom = [0, 0];
   const xTicks = x.ticks.map(({ at, text: label }) => {
     const half = (label.length * CHARACTER) / 2;
-    const hasRoom = across(at) - half >= freeFrom;
-    if (hasRoom) freeFrom = across(at) + half + 4;
+    const row = freeFrom.findIndex((free) => across(at) - half >= free);
+    if (row >= 0) freeFrom[row] = across(at) + half + 4;
     return (
       path(`M${across(at)} ${bottom}v4`, 'stroke="#000"') +
-      (hasRoom ? text(across(at), bottom + 17, label, 'middle') : '')
+      (row >= 0 ? text(across(at), bottom + LINE * (row + 1), label, 'middle') : '')
     );
   });
+  const below = bottom + BELOW + (freeFrom[1] ? LINE : 0);
+  const height = below + LINE * notes.length + (notes.length > 0 ? 8 : 0);
   const yTicks = y.ticks.map(
     ({ at, text: label }) =>
       path(`M${LEFT} ${up(at)}H${RIGHT}`, 'stroke="#e2e2e2"') + text(LEFT - 7, up(at) + 4, label, 'end'),
@@ -125,9 +127,9 @@ export function svgOf({ title, x, y, series, notes = [] }: Plot): string {
     ...yTicks,
     ...marks.map((one) => marksOf(one, across, up)),
     path(`M${LEFT} ${top}V${bottom}H${RIGHT}`, 'stroke="#000" fill="none"'),
-    text((LEFT + RIGHT) / 2, bottom + 36, x.label, 'middle'),
+    text((LEFT + RIGHT) / 2, below - 8, x.label, 'middle'),
     `<g transform="rotate(-90)">${text(-(top + bottom) / 2, 16, y.label, 'middle')}</g>`,
-    ...notes.map((note, i) => text(LEFT, bottom + BELOW + LINE * (i + 1), note, 'start')),
+    ...notes.map((note, i) => text(LEFT, below + LINE * (i + 1), note, 'start')),
     '</svg>',
   ].join('\n');
 }
