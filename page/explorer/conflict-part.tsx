@@ -11,9 +11,10 @@ const NODES = ['A', 'B'];
 
 const SOURCE = `(incumbent, candidate) => {
   if (!incumbent) return candidate;
-  const a = incumbent.data, b = candidate.data;
-  const order = a.priority - b.priority || (a.url > b.url ? 1 : -1);
-  return order > 0 ? incumbent : candidate;
+  const rank = ({ data }) => Number.isFinite(data?.priority) ? data.priority : 0;
+  // canonicalText is from disgover/plugin.
+  const tie = canonicalText(incumbent) >= canonicalText(candidate) ? 1 : -1;
+  return (rank(incumbent) - rank(candidate) || tie) > 0 ? incumbent : candidate;
 }`;
 
 const arbiters = {
@@ -27,12 +28,12 @@ const arbiters = {
   },
   gSet: {
     title: 'G-Set',
-    rule: 'A grow-only set. Neither contact loses: the result has the workers of both.',
+    rule: 'A grow-only set. Neither contact loses: the result has the workers of both, if both have an array of them.',
     inputs: [{ data: { workers: ['ada', 'alan'] } }, { data: { workers: ['grace'] } }],
   },
   own: {
     title: 'Your own',
-    rule: 'It gets the contact that a node has, and the one that arrives. All nodes agree if its result does not depend on their order.',
+    rule: 'It gets the contact that a node has, and the one that arrives. All nodes agree if its result does not depend on their order. The command “disgover arbiter check” tests that thoroughly.',
     inputs: [{ data: { priority: 1, url: 'http://a' } }, { data: { priority: 5, url: 'http://b' } }],
   },
 };
@@ -71,7 +72,7 @@ export function ConflictPart() {
         <Editor label="Your arbiter" rows={7} text={source} onInput={(text) => change({ source: text })} />
       )}
       <p class="fault" role="alert">
-        {error}
+        {error ?? settled?.warning}
       </p>
       <div class="thirds">
         {NODES.map((name, index) => (

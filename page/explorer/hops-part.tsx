@@ -12,7 +12,7 @@ const RUNS_SHOWN = 3;
 const sliders = [
   { name: 'nodes', meaning: 'in the network', min: 25, max: 300, step: 25 },
   { name: 'k', meaning: 'contacts in a bucket', min: 2, max: 20, step: 1 },
-  { name: 'alpha', meaning: 'requests at a time', min: 1, max: 5, step: 1 },
+  { name: 'alpha', meaning: 'requests at a time, up to k', min: 1, max: 5, step: 1 },
 ] as const;
 
 export function HopsPart() {
@@ -64,7 +64,7 @@ export function HopsPart() {
               {...range}
               value={settings[name]}
               onInput={({ currentTarget }) =>
-                setSettings({ ...settings, [name]: currentTarget.valueAsNumber })
+                setSettings(withAlphaUpToK({ ...settings, [name]: currentTarget.valueAsNumber }))
               }
             />
           </label>
@@ -81,6 +81,8 @@ export function HopsPart() {
     </section>
   );
 }
+
+const withAlphaUpToK = (settings: Settings) => ({ ...settings, alpha: Math.min(settings.alpha, settings.k) });
 
 const titleOf = ({ nodes, k, alpha }: Settings) => `${nodes} nodes, k = ${k}, alpha = ${alpha}`;
 

@@ -81,8 +81,9 @@ function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props
       <ul class="legend">
         <li class="asker">sends all requests</li>
         <li class="asked">was asked</li>
-        <li class="holder">was given the contact</li>
+        <li class="holder">should hold the contact</li>
         <li class="named">named the next one to ask</li>
+        {session.dead.size > 0 && <li>✕ is dead</li>}
         <li>Click a node to look inside.</li>
       </ul>
     </div>
@@ -150,9 +151,10 @@ function Outcome({ session, lookup: { asker, steps, found, isCached, holders } }
   if (found === undefined)
     return (
       <>
-        <b>Not found.</b> The closest running nodes do not have the name.
-        {holders.length > 0 && ' Given time, its host would announce it again.'} Register it, and then find
-        it.
+        <b>Not found.</b> The closest nodes that {nameOf(asker)} reaches do not have the name.{' '}
+        {holders.length > 0
+          ? 'Its holders are dead or out of reach. A host that still runs announces it again in time.'
+          : 'Register it, and then find it.'}
       </>
     );
   return (
@@ -163,9 +165,14 @@ function Outcome({ session, lookup: { asker, steps, found, isCached, holders } }
           : `Found in ${counted(steps.at(-1)?.hop ?? 0, 'hop')}.`}
       </b>{' '}
       {isCached
-        ? `${nameOf(asker)} remembers what it has found lately.`
+        ? `${nameOf(asker)} remembers a result for 30 seconds, so it can be out of date.`
         : `That took ${steps.length} of the ${session.ids.length} nodes.`}{' '}
-      <span class="id">{inline(found.data)}</span>
+      <span class="id">{inline(found.data)}</span>{' '}
+      {isCached && (
+        <button type="button" onClick={() => session.lookUpAgain()}>
+          Skip the cache
+        </button>
+      )}
     </>
   );
 }

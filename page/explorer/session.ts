@@ -25,6 +25,8 @@ export class Session {
   notice: { readonly text: string; readonly isFault?: boolean } | undefined;
   readonly #engine: Engine;
   readonly #onChange: () => void;
+  /** Is ahead of `selected` while the contacts are on their way. */
+  #selectedId: string | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(onChange: () => void) {
@@ -58,7 +60,7 @@ export class Session {
       const host = nameOf(await this.#engine.call('register', name, this.#asker));
       this.isOutdated = true;
       this.notice = {
-        text: `${host} has registered the name at the ${SETTINGS.k} nodes closest to it. Now find it.`,
+        text: `${host} has registered the name at the closest nodes that it reaches. Now find it.`,
       };
     });
   }
@@ -71,7 +73,9 @@ export class Session {
     this.dead.add(id);
     await this.#engine.call('kill', id);
     await this.lookUpAgain();
-    this.notice ??= { text: `${nameOf(id)} is dead. Nodes that notice this stop asking it.` };
+    this.notice ??= {
+      text: `${nameOf(id)} is dead. Its peers see their connections break, stop asking it, and refill their buckets. This lookup skips the cache.`,
+    };
     this.#onChange();
   }
 
@@ -89,13 +93,14 @@ export class Session {
   }
 
   async #begin(lookup: Lookup): Promise<void> {
-    await this.#select(this.selected?.id ?? lookup.asker);
+    await this.#select(this.#selectedId ?? lookup.asker);
     this.lookup = lookup;
     this.isOutdated = false;
     this.show(matchMedia('(prefers-reduced-motion: reduce)').matches ? lookup.steps.length : 1, true);
   }
 
   async #select(id: string): Promise<void> {
+    this.#selectedId = id;
     this.selected = { id, contacts: await this.#engine.call('contactsOf', id) };
   }
 
@@ -103,7 +108,10 @@ export class Session {
     this.notice = undefined;
     await action().catch(({ message }: Error) => {
       this.isOutdated = true;
-      this.notice = { text: message, isFault: true };
+      const text = message.startsWith('NO_NODES')
+        ? 'This node knows no running node any more. Reload the page for a new network.'
+        : message;
+      this.notice = { text, isFault: true };
     });
     this.#onChange();
   }

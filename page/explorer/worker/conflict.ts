@@ -3,7 +3,7 @@
 import { type ArbiterFunction, type Contact, type Disgover, type DisgoverOptions, idOf } from 'disgover';
 import { gSet } from 'disgover/arbiters/g-set';
 import { vectorClock } from 'disgover/arbiters/vector-clock';
-import { isSameJson } from 'disgover/plugin';
+import { canonicalText, isSameJson } from 'disgover/plugin';
 import { Simulation } from './simulation.js';
 
 export interface Conflict {
@@ -19,6 +19,8 @@ export interface Settled {
   readonly result: Contact | undefined;
   /** The index of the contact that equals the result, or -1. */
   readonly winner: number;
+  /** Why other nodes could get another result. */
+  readonly warning: string | undefined;
 }
 
 /** Called before and after the user's code runs, so that the page can end an endless loop. */
@@ -50,7 +52,9 @@ export async function settle({ arbiter, source, inputs }: Conflict, onOwnCode: O
     const host = await start(name);
     hosts.push(host);
     try {
-      contacts.push(await simulation.run(host.register({ ...objectOf(inputs[index] ?? ''), name: NAME })));
+      contacts.push(
+        await simulation.run(host.register({ ...objectOf(inputs[index] ?? ''), id: idOf(NAME) })),
+      );
     } catch (error) {
       if (faults.length === 0)
         throw new Error(`Node ${name} cannot register that: ${(error as Error).message}`);
@@ -60,7 +64,20 @@ export async function settle({ arbiter, source, inputs }: Conflict, onOwnCode: O
   await simulation.sleep(10_000);
   const result = await simulation.run(reader.find({ name: NAME }, { fresh: true }));
   if (faults.length > 0) throw new Error(`The arbiter has failed: ${faults[0]}`);
-  return { contacts, result, winner: contacts.findIndex((contact) => isSameJson(contact, result)) };
+  const warning = arbiter === 'own' ? brokenLawOf(options.arbiter as ArbiterFunction, contacts) : undefined;
+  return { contacts, result, winner: contacts.findIndex((contact) => isSameJson(contact, result)), warning };
+}
+
+/** Contacts reach a node in any order, and any number of times. The repeats also reveal a random choice. */
+function brokenLawOf(arbiter: ArbiterFunction, contacts: readonly Contact[]): string | undefined {
+  const [a, b] = contacts as [Contact, Contact];
+  const result = arbiter(a, b);
+  const differs = (other: Contact) => !isSameJson(other.data, result.data);
+  if (Array.from({ length: 20 }, () => arbiter(b, a)).some(differs))
+    return 'Nodes may disagree: the result depends on which contact arrives first, or on chance.';
+  if (contacts.some((contact) => differs(arbiter(result, contact))))
+    return 'Nodes may disagree: the result changes when a contact arrives again.';
+  return undefined;
 }
 
 function objectOf(text: string): object {
@@ -81,7 +98,12 @@ function compiled(source: string, onOwnCode: OnOwnCode): Partial<DisgoverOptions
   };
   let own: ArbiterFunction;
   try {
-    own = watched(() => new Function(`'use strict'; return (${source.replace(/;\s*$/, '')}\n)`)());
+    own = watched(() =>
+      new Function(
+        'canonicalText',
+        `'use strict'; return (${source.replace(/^\s*(?:export\s+)?(?:const\s+\w+\s*=)?|;\s*$/g, '')}\n)`,
+      )(canonicalText),
+    );
   } catch (error) {
     throw new Error(`The arbiter does not compile: ${error}`);
   }

@@ -75,7 +75,8 @@ export class Network {
 
   /** Registers the name at one of the nodes that are far from it, and resolves to that node. */
   async register(name: string, notAt?: string): Promise<string> {
-    if (this.nodes.has(idOf(name))) throw new Error('That is the name of a node. You can find it as it is.');
+    if (this.nodes.has(idOf(name)))
+      throw new Error('That is the name of a node. Other nodes find it as it is.');
     const ids = this.#farthestFirst(name);
     const host = ids.find((id) => id !== notAt) ?? (notAt as string);
     await this.#simulation.run(
@@ -98,6 +99,7 @@ export class Network {
 
   /** Asks the network, whatever the node has in its cache. */
   async lookUp(name: string, asker: string): Promise<Lookup> {
+    if (idOf(name) === asker) throw new Error(`${name} is the node that asks. Look for another one.`);
     const { steps, found } = await this.#simulation.run(this.#node(asker).trace({ name }));
     return { ...this.#question(name, asker), steps, found };
   }

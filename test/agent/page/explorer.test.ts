@@ -4,6 +4,8 @@ import { expect } from 'chai';
 import type { Browser, Page, Worker } from 'playwright-core';
 import type { Agent } from '../../../src/agent/index.js';
 import type { Contact, LookupTrace, RoutingHealth } from '../../../src/index.js';
+import { canonicalText } from '../../../src/plugin.js';
+import { assertArbiter } from '../../../src/testing/index.js';
 import { launchChromium } from '../../support/chromium.js';
 import { needs } from '../../support/needs.js';
 import { start } from '../http/running-agent.js';
@@ -92,6 +94,8 @@ describe('the explorer', () => {
     await find('scanner');
     await press('Find');
     await page.getByText('Found in the cache').waitFor();
+    await press('Skip the cache');
+    await page.getByText(/Found in \d hop/).waitFor();
     await find('absent', { registers: false });
     await page.getByText('Not found.').waitFor();
   });
@@ -137,6 +141,8 @@ describe('the explorer', () => {
   it("runs the user's own arbiter", async () => {
     await page.getByLabel('Your own').check();
     await page.getByText('the contact of B').waitFor();
+    const sample = await page.getByLabel('Your arbiter').inputValue();
+    assertArbiter(new Function('canonicalText', `return ${sample}`)(canonicalText));
     await page.getByLabel('Your arbiter').fill('(a, b) => (a?.data.priority < b.data.priority ? a : b)');
     await page.getByText('the contact of A').waitFor();
   });
@@ -144,6 +150,8 @@ describe('the explorer', () => {
   for (const [source, message] of [
     ['(a, b) => {', 'does not compile: SyntaxError'],
     [`() => { throw new Error('${markup}') }`, `has failed: Error: ${markup}`],
+    ['(a, b) => b', 'which contact arrives first'],
+    ['(a, b) => ({ ...b, data: { priority: (a?.data.priority ?? 0) + b.data.priority } })', 'arrives again'],
     ['() => { for (;;); }', 'has not returned'],
   ] as const)
     it(`shows the mistake in ${source}`, async () => {
@@ -164,6 +172,8 @@ describe('the explorer', () => {
     const small = await countsOf('25 nodes, k = 8, alpha = 3');
     for (const counts of [large, small]) expect(counts.reduce((sum, count) => sum + count)).to.equal(100);
     expect(small[0]).to.be.above(2 * (large[0] as number));
+    await page.getByRole('slider', { name: 'k', exact: true }).fill('2');
+    await countsOf('25 nodes, k = 2, alpha = 2');
   });
 
   it('shows markup in a name as text, and fits a phone', async () => {
