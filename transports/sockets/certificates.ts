@@ -31,7 +31,7 @@ function whyNoPem(given: string | Uint8Array): string {
     return 'no PEM: give the content of the file, not its path';
   if (given[0] === DER_SEQUENCE)
     return 'DER or PKCS #12 instead of PEM: openssl x509, pkey or pkcs12 converts it';
-  return 'no PEM in it, or a block of it is cut short';
+  return 'no PEM in it';
 }
 
 /** All certificates of a PEM, in order. @throws DisgoverError `ERR_TLS_KEY_MISMATCH`. */

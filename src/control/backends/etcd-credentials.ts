@@ -81,7 +81,7 @@ function certificatesIn(path: string): string {
     new X509Certificate(pem);
     return pem;
   } catch (cause) {
-    throw mismatch(`${quote(path, 256)} holds no certificate in PEM, or is cut short`, cause);
+    throw mismatch(`${quote(path, 256)} holds no certificate in PEM`, cause);
   }
 }
 

@@ -7,13 +7,10 @@ const LINE_LENGTH = 64;
 
 /**
  * Extracts the PEM blocks of a text and formats them for OpenSSL. It accepts spaces or a literal `\n` as line
- * ends, which are common in environment variables. Returns an empty string if there is no block, or if one is cut
- * short: a bundle that is half written must not pass for one with fewer authorities.
+ * ends, which are common in environment variables. Returns an empty string if there is no block.
  */
 export function pemOf(saved: string | Uint8Array): string {
-  const { text } = decodeText(saved);
-  const blocks = [...text.matchAll(block)];
-  if (blocks.length !== text.match(/-----BEGIN /g)?.length) return '';
+  const blocks = decodeText(saved).text.matchAll(block);
   return Array.from(blocks, ([, label, body = '']) => {
     const lines = linesOf(body.replace(/\\r|\\n/g, '\n'));
     return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;

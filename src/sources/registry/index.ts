@@ -121,10 +121,7 @@ async function readToken(path: string): Promise<string> {
 async function readAuthority(path: string): Promise<string> {
   const pem = pemOf(await readFileBytes(path, 'KEY_FILE_UNREADABLE'));
   if (pem !== '') return pem;
-  throw new DisgoverError(
-    'KEY_FILE_UNREADABLE',
-    `${quote(path)} holds no certificate in PEM, or is cut short`,
-  );
+  throw new DisgoverError('KEY_FILE_UNREADABLE', `${quote(path)} holds no certificate in PEM`);
 }
 
 function checkUrl(text: unknown): URL {

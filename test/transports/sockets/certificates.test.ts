@@ -18,8 +18,6 @@ describe('pems', () => {
       ['tls.crt', 'its path'],
       ['', 'empty'],
       [der, 'DER'],
-      [authority + authority.slice(0, 200), 'cut short'],
-      [authority.slice(0, 200) + authority, 'cut short'],
       ['two\nlines', 'no PEM'],
     ] as const;
     for (const [given, why] of cases) {
