@@ -147,13 +147,26 @@ function responseOf({ id, type, found, named = 0 }: LookupStep, steps: readonly 
   return `It names ${counted(named, 'node')}${next.length > 0 ? `, among them ${next.join(', ')}` : ''}.`;
 }
 
-function Outcome({ session, lookup: { asker, steps, found, isCached, holders } }: Props) {
+function Outcome({ session, lookup: { id, asker, steps, found, isCached, holders } }: Props) {
+  if (found === undefined && session.dead.has(id))
+    return (
+      <>
+        <b>Not found.</b> That node is dead.
+      </>
+    );
+  if (found !== undefined && !isCached && steps.at(-1)?.found === undefined)
+    return (
+      <>
+        <b>Found in the end.</b> None of these nodes has the contact, but {nameOf(asker)} has a copy, or gets
+        one at its second try.
+      </>
+    );
   if (found === undefined)
     return (
       <>
         <b>Not found.</b> The closest nodes that {nameOf(asker)} reaches do not have the name.{' '}
         {holders.length > 0
-          ? 'Its holders are dead or out of reach. A host that still runs announces it again in time.'
+          ? 'Its holders are dead or out of reach. Given a few seconds between crashes, they would have passed the contact on, but this clock runs only during lookups.'
           : 'Register it, and then find it.'}
       </>
     );
@@ -165,7 +178,7 @@ function Outcome({ session, lookup: { asker, steps, found, isCached, holders } }
           : `Found in ${counted(steps.at(-1)?.hop ?? 0, 'hop')}.`}
       </b>{' '}
       {isCached
-        ? `${nameOf(asker)} remembers a result for 30 seconds, so it can be out of date.`
+        ? `${nameOf(asker)} remembers a result for 30 seconds, so it can be out of date. This clock runs only during lookups.`
         : `That took ${steps.length} of the ${session.ids.length} nodes.`}{' '}
       <span class="id">{inline(found.data)}</span>{' '}
       {isCached && (

@@ -64,7 +64,12 @@ export async function settle({ arbiter, source, inputs }: Conflict, onOwnCode: O
   await simulation.sleep(10_000);
   const result = await simulation.run(reader.find({ name: NAME }, { fresh: true }));
   if (faults.length > 0) throw new Error(`The arbiter has failed: ${faults[0]}`);
-  const warning = arbiter === 'own' ? brokenLawOf(options.arbiter as ArbiterFunction, contacts) : undefined;
+  let warning: string | undefined;
+  try {
+    warning = arbiter === 'own' ? brokenLawOf(options.arbiter as ArbiterFunction, contacts) : undefined;
+  } catch (error) {
+    throw new Error(`The arbiter has failed: ${error}`);
+  }
   return { contacts, result, winner: contacts.findIndex((contact) => isSameJson(contact, result)), warning };
 }
 

@@ -75,8 +75,7 @@ export class Network {
 
   /** Registers the name at one of the nodes that are far from it, and resolves to that node. */
   async register(name: string, notAt?: string): Promise<string> {
-    if (this.nodes.has(idOf(name)))
-      throw new Error('That is the name of a node. Other nodes find it as it is.');
+    if (this.nodes.has(idOf(name))) throw new Error('That is the name of a node. Choose another.');
     const ids = this.#farthestFirst(name);
     const host = ids.find((id) => id !== notAt) ?? (notAt as string);
     await this.#simulation.run(
@@ -101,7 +100,11 @@ export class Network {
   async lookUp(name: string, asker: string): Promise<Lookup> {
     if (idOf(name) === asker) throw new Error(`${name} is the node that asks. Look for another one.`);
     const { steps, found } = await this.#simulation.run(this.#node(asker).trace({ name }));
-    return { ...this.#question(name, asker), steps, found };
+    // A trace asks only other nodes, but the asker may be the last holder.
+    const own = found
+      ? undefined
+      : await this.#simulation.run(this.#node(asker).find({ name }, { fresh: true })).catch(() => undefined);
+    return { ...this.#question(name, asker), steps, found: found ?? own };
   }
 
   /** `find` reports no steps. So unless it is answered without a request, the same lookup is also traced. */
@@ -132,9 +135,9 @@ export class Network {
     for (let index = 0; index < LOOKUPS; index++) {
       const name = `name-${Math.floor(index / LOOKUPS_OF_A_NAME)}`;
       if (!this.#holders.has(name)) await this.register(name);
-      const { steps, found } = await this.lookUp(name, this.#simulation.choose(this.#living));
+      const { steps } = await this.lookUp(name, this.#simulation.choose(this.#living));
       const hops = steps.at(-1)?.hop ?? 0;
-      if (found === undefined) missed++;
+      if (steps.at(-1)?.found === undefined) missed++;
       else counts[hops] = (counts[hops] ?? 0) + 1;
       responses += steps.length;
     }

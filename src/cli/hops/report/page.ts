@@ -30,10 +30,8 @@ const trends: readonly Trend[] = [
 ];
 
 /** A small `beta` hardly changes the hops. It saves bytes, and misses some of the closest nodes. */
-const betaTrends: readonly Trend[] = [
-  { label: 'bytes (mean)', measured: ({ figures }) => figures.bytes },
-  { label: 'recall (mean)', max: 1, measured: ({ figures }) => figures.recall },
-];
+const bytes: Trend = { label: 'bytes (mean)', measured: ({ figures }) => figures.bytes };
+const recall: Trend = { label: 'recall (mean)', max: 1, measured: ({ figures }) => figures.recall };
 
 const kilobytesOf = (name: 'upkeepBytes' | 'joinBytes' | 'registerBytes', label: string): Trend => ({
   label,
@@ -90,9 +88,11 @@ function ofSweep(results: readonly HopsResult[], origin: Origin, across = usualA
   // A round does not wait for a dead node's timeout, so rounds and times must not share an axis.
   const inRounds = results.filter(({ cell }) => cell.rounds);
   const inTime = results.filter(({ cell }) => !cell.rounds);
-  const ofBeta = dimensionsOf(results).includes('beta') ? betaTrends : [];
+  const ofBeta = (trend: Trend) =>
+    dimensionsOf(results).includes('beta') ? trendPlots(results, trend, across) : [];
   const costs = [
-    ...[...trends, ...ofBeta].flatMap((trend) => trendPlots(results, trend, across)),
+    ...trends.flatMap((trend) => trendPlots(results, trend, across)),
+    ...ofBeta(bytes),
     ...trendPlots(inTime, trendOf('roundTrips', 'mean time (median round trips)'), across),
     ...trendPlots(inRounds, trendOf('roundTrips', 'rounds (mean)'), across),
   ];
@@ -114,7 +114,7 @@ function ofSweep(results: readonly HopsResult[], origin: Origin, across = usualA
     table(overviewTable(results)),
     element('h2', 'Plots'),
     element('p', `Error bars reach to each side by ${intervalText(results)}.`),
-    row([...means, ...traffic, ...times, ...cumulativePlots(results)].map(figure)),
+    row([...means, ...ofBeta(recall), ...traffic, ...times, ...cumulativePlots(results)].map(figure)),
     ...tradeOff(results),
     element('h2', 'Each cell'),
     ...cells,

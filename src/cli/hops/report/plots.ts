@@ -33,6 +33,12 @@ const units: Partial<Record<CellField, string>> = {
   late: 'late after (median round trips)',
 };
 
+/** The ideal lookup has the standard table, whichever design is measured. */
+const idealNameOf = (results: readonly HopsResult[]) =>
+  results.some(({ cell }) => variantNames.some((name) => cell[name] !== undefined))
+    ? 'standard Kademlia'
+    : 'ideal';
+
 const isNumeric = (field: CellField) =>
   field !== 'mode' && field !== 'seed' && 'min' in parameters[field].values;
 
@@ -58,7 +64,7 @@ export function trendPlots(
   const kind = isNumeric(across) ? 'points' : 'scatter';
   const xOf = ({ cell }: HopsResult) =>
     isNumeric(across) ? (cell[across] as number) : values.indexOf(cell[across]);
-  const x = isNumeric(across) ? axisAt(across, results.map(xOf)) : axisOfItems(spelled(across, ' '), values);
+  const x = isNumeric(across) ? axisAt(across, results) : axisOfItems(spelled(across, ' '), values);
   const tops = results.flatMap((result) => {
     const { mean = 0, interval = 0 } = measured(result) ?? {};
     return [Math.min(mean + interval, max), ideal?.(result) ?? 0];
@@ -67,17 +73,19 @@ export function trendPlots(
   const others = dimensionsOf(results).filter((field) => field !== across);
   const sorted = [...results].sort((a, b) => xOf(a) - xOf(b));
   return panelsOf(sorted, others).map(({ title, lines }) => {
+    // Designs stand side by side, so that no marker or error bar hides another.
+    const shiftOf = (style: number) => (kind === 'scatter' ? 0.08 * (style - (lines.length - 1) / 2) : 0);
     const series = lines.map(({ name, members }, style): Series => {
       const points = members.flatMap((result): Point[] => {
         const figure = measured(result);
-        return figure ? [{ x: xOf(result), y: figure.mean, interval: figure.interval }] : [];
+        return figure ? [{ x: xOf(result) + shiftOf(style), y: figure.mean, interval: figure.interval }] : [];
       });
       return { name, kind, style, points };
     });
     const references = lines.flatMap(({ members }, style): Series[] => {
       if (ideal === undefined) return [];
-      const points = members.map((result) => ({ x: xOf(result), y: ideal(result) }));
-      const name = lines.length === 1 ? 'ideal' : 'ideal (hollow markers)';
+      const points = members.map((result) => ({ x: xOf(result) + shiftOf(style), y: ideal(result) }));
+      const name = idealNameOf(results) + (lines.length === 1 ? '' : ' (hollow markers)');
       return [{ name: style === 0 ? name : undefined, kind, style, isReference: true, points }];
     });
     return { title, x, y, series: [...series, ...references] };
@@ -142,7 +150,7 @@ export function histogramPlots(results: readonly HopsResult[]): Plot[] {
     y: axisOver('share of the found targets (%)', [100]),
     series: [
       { name: 'measured', ...bars(result.histogram.map((count) => count / result.found)) },
-      { name: 'ideal', isReference: true, ...bars(result.ideal.shares) },
+      { name: idealNameOf(results), isReference: true, ...bars(result.ideal.shares) },
     ],
   }));
 }
@@ -188,10 +196,11 @@ function axisOfItems(label: string, items: readonly unknown[]): Axis {
 }
 
 /** An axis with a tick at each of the values. */
-function axisAt(field: CellField, values: readonly number[]): Axis {
-  const sorted = [...new Set(values)].sort((a, b) => a - b);
+function axisAt(field: CellField, results: readonly HopsResult[]): Axis {
+  const sorted = [...new Set(results.map(({ cell }) => cell[field] as number))].sort((a, b) => a - b);
   const [first, last] = [sorted[0] as number, sorted.at(-1) as number];
-  const label = units[field] ?? spelled(field, ' ');
+  const hasOwnSizes = field === 'k' && results[0]?.cell.sizes !== undefined;
+  const label = hasOwnSizes ? 'closest nodes sought, k' : (units[field] ?? spelled(field, ' '));
   const ticks = sorted.map((at) => ({ at, text: Number.isInteger(at) ? digits(at, 0) : String(at) }));
   if (field !== 'nodes')
     return { label, from: first - (last - first) / 20, to: last + (last - first) / 20, ticks };
