@@ -1,5 +1,6 @@
 // Forwards incoming links, session events and frames to the parts of the node that handle them.
 
+import type { SelfLookup } from '../dht/bootstrap/self-lookup.js';
 import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { NONCE_BYTES } from '../base/wire/layout.js';
@@ -34,6 +35,7 @@ export type InboundDeps = ReceiveDeps & {
   readonly roundTrip: SharedRoundTrip;
   readonly pool: Pick<SessionPool, 'idle'>;
   readonly peers: Peers;
+  readonly selfLookup: SelfLookup;
   readonly bootstrap: { readonly reachability: { onDialled(): void } };
   readonly groupSize: GroupSize;
   readonly relayService: RelayService | undefined;
@@ -102,7 +104,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
 /** Learns what the peer says of the group, and warns if its options differ. Peers that cannot be dialled hold nothing, and may. */
 function onAdmitted(
   hello: Hello,
-  { options, reports, groupSize, groupTerms, bootstrap, pool }: InboundDeps,
+  { options, reports, groupSize, groupTerms, bootstrap, selfLookup, pool }: InboundDeps,
 ): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
   // Only a peer that has dialled our contact expects our id. A seed's address may differ from the advertised one.
@@ -111,7 +113,11 @@ function onAdmitted(
     pool.idle.onDialled();
   }
   if (peer.contact.transport === undefined) return;
-  if (!hello.isForming) groupSize.onFormedPeer();
+  if (!hello.isForming && groupSize.isForming) {
+    // So far we have met only nodes that grant no claims. The peer's part of the group may have owners, so we join it anew.
+    if (selfLookup.isRequested) void selfLookup.request([peer]);
+    groupSize.onFormedPeer();
+  }
   if (groupTerms !== undefined) groupTerms.onHello(hello);
   else if (hello.quorum !== options.quorum) reports.warnOfOtherQuorum(peer, options.quorum, hello.quorum);
   if (arbiter !== undefined && areDifferentArbiters(options.arbiterText, arbiter))

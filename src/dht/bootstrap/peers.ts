@@ -198,19 +198,23 @@ export class Peers {
     if (session.hasProvedKey && mayHaveExited) void this.#resendReplicasToSuccessors(peer);
   }
 
+  onTick(): void {
+    this.offerConnectedPeers();
+    this.#checkPortsIfDue();
+    this.#renewExpiringAddresses();
+  }
+
   /**
    * Offers the connected peers that the table lacks again. Their first check may have failed, as when a firewall opens
    * late, and they do not dial again while their sessions last.
    */
-  onTick(): void {
+  offerConnectedPeers(): void {
     const { pool, routing } = this.#deps;
     for (const session of pool.active()) {
       const peer = session.peer as EncodedContact;
       const mayBeListed = !session.isDialled && !session.isGuest && peer.addresses.length > 0;
-      if (mayBeListed && routing.couldAdd(peer)) this.#offerToTable(session);
+      if (mayBeListed && routing.couldAdd(peer) && !routing.hasJustFailed(peer)) this.#offerToTable(session);
     }
-    this.#checkPortsIfDue();
-    this.#renewExpiringAddresses();
   }
 
   /**

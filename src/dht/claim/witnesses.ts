@@ -19,6 +19,7 @@ import type { Quorum } from '../liveness/quorum.js';
 
 export interface WitnessesDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {
   readonly liveness: Liveness;
+  readonly peers: { offerConnectedPeers(): void };
   readonly quorum: Pick<Quorum, 'ping' | 'isAlone'>;
   readonly registrar: { readonly relays: readonly EncodedContact[] };
 }
@@ -85,6 +86,8 @@ export class Witnesses {
     const { relays } = registrar;
     const nodes = this.#nodes.slice(0, { relays: 0, enough: this.#needed + 1, all: undefined }[which]);
     this.pingedAt = now;
+    // A node that the table lacks would count for a claimant, but not for us.
+    this.#deps.peers.offerConnectedPeers();
     routing.verifyWaitingNodes();
     for (const node of [...nodes, ...relays]) void quorum.ping(node);
     // For a neighbour, `checkLiveness` asks for the nodes near us, and adds the new ones to the routing table.

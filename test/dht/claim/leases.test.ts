@@ -16,6 +16,7 @@ describe('Leases', () => {
       self: { contact: encodedNodeOf('own') },
       routing: { verifyWaitingNodes() {}, closest: () => ['a', 'b', 'c'].map((name) => encodedNodeOf(name)) },
       liveness: new Liveness(runtime),
+      peers: { offerConnectedPeers() {} },
       quorum: { ping: async () => {} },
       registrar: { relays: [] },
     };
