@@ -60,10 +60,10 @@ export {
   parseContactId,
 } from './base/id/contact-id.js';
 export { Identity, idOfKey } from './base/identity/identity.js';
-export type { ClaimResult } from './dht/claim/ownerships.js';
-export type { ArbiterFault } from './dht/contacts/arbitrate.js';
-export type { Conflict, Displacement, Equivocation } from './dht/contacts/conflict.js';
+export type { ArbiterFault } from './dht/arbitration/arbitrate.js';
+export type { Conflict, Displacement, Equivocation } from './dht/arbitration/conflict.js';
 export type { DisgoverEvents } from './dht/events.js';
+export type { ClaimResult } from './dht/features/claim/ownerships.js';
 export type {
   BootstrapFault,
   BootstrapReport,
@@ -72,9 +72,9 @@ export type {
   SeedReport,
   SourceReport,
 } from './dht/join-report.js';
-export type { LookupOutcome, LookupStep, LookupTrace } from './dht/lookup/trace.js';
+export type { LookupOutcome, LookupStep, LookupTrace } from './dht/kademlia/lookup/trace.js';
+export type { BucketHealth, RoutingHealth } from './dht/kademlia/routing/health-report.js';
 export type { DialOption, DisgoverOptions } from './dht/options.js';
-export type { BucketHealth, RoutingHealth } from './dht/routing/health-report.js';
 export type { Warning } from './dht/warnings.js';
 export type { Secret, SecretRing } from './net/session/group-secrets.js';
 export type { Admit } from './net/session/session.js';

@@ -76,15 +76,22 @@ const reserved =
 /** The parts of a folder, from the bottom up. docs/ARCHITECTURE.md says what each holds. */
 const layers = {
   'src/': 'base io net dht node index plugin sources cluster client control resolve actors testing agent cli',
-  'src/dht/': `times warnings contact-input seed join-report options own-node routing contacts liveness events reports
-    relay confirm lookup deps watch registrar relay-service holder claim bootstrap`,
+  'src/dht/': `times warnings contact-input seed join-report options own-node arbitration events reports
+    kademlia entities features requests`,
+  'src/dht/kademlia/': 'routing liveness bridges lookup deps join hooks',
+  'src/dht/entities/': 'contacts relay confirm find deps registrar holder hooks',
+  'src/dht/features/': 'watch relay-service claim',
 };
+
+const floors = ['src/dht/kademlia/', 'src/dht/entities/', 'src/dht/features/'] as const;
 
 function breaksLayersOf(folder: keyof typeof layers) {
   const order = layers[folder].split(/\s+/);
   const layerOf = (path: string) => order.indexOf(path.slice(folder.length).split(/[./]/)[0] as string);
+  // A floor's hooks are only types, which any of its parts may use.
+  const isLayered = (to: string) => isIn(to, folder) && to !== `${folder}hooks.ts`;
   return ({ from, to }: Arrow) =>
-    isIn(from, folder) && (layerOf(from) < 0 || (isIn(to, folder) && layerOf(to) > layerOf(from)));
+    isIn(from, folder) && (layerOf(from) < 0 || (isLayered(to) && layerOf(to) > layerOf(from)));
 }
 
 /** Each rule has a sample arrow that must offend it, so that a rule which no longer catches anything fails. */
@@ -93,9 +100,13 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     'src/net/rpc/client.ts → src/dht/times.ts',
     breaksLayersOf('src/'),
   ],
-  'each file of src/dht is in a layer, and imports nothing of a higher one': [
-    'src/dht/contacts/contacts.ts → src/dht/lookup/find.ts',
+  'each file of src/dht is on a floor, and imports nothing of a higher one': [
+    'src/dht/kademlia/join/peers.ts → src/dht/entities/holder/share.ts',
     breaksLayersOf('src/dht/'),
+  ],
+  'each file of a floor is in a layer, and imports nothing of a higher one': [
+    'src/dht/entities/contacts/contacts.ts → src/dht/entities/find/find.ts',
+    (arrow) => floors.some((floor) => breaksLayersOf(floor)(arrow)),
   ],
   'only the agent, the command and the simulator choose transports and arbiters': [
     'src/node/disgover.ts → transports/tcp/index.ts',
@@ -113,7 +124,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     only(['transports/', 'arbiters/'], 'src/plugin.ts', 'src/io/sockets/'),
   ],
   'clusters, actors, the resolver and the client load nothing of a node, nor of each other': [
-    'src/actors/locator.ts → src/dht/lookup/find.ts',
+    'src/actors/locator.ts → src/dht/entities/find/find.ts',
     (arrow) =>
       !arrow.isType &&
       ['src/cluster/', 'src/actors/', 'src/resolve/', 'src/client/'].some((folder) =>
@@ -213,12 +224,44 @@ describe('the import graph', () => {
   });
 });
 
+// Each part gets the whole engine, so it could reach a higher floor without an import, by naming one of the engine's fields.
+describe('the `Deps` of a floor', () => {
+  const floorOf = (path: string) => floors.findIndex((floor) => isIn(path, floor));
+  const floorOfClass = (name: string) =>
+    floorOf(
+      sources.find(({ from, text }) => isIn(from, 'src/dht/') && text.includes(`export class ${name} `))
+        ?.from ?? '',
+    );
+  const creation = /^ {2}(?:readonly |engine\.)(\w+)[^;(]*?\bnew (\w+)/gm;
+  const floorOfField = new Map(
+    sources
+      .filter(({ from }) => isIn(from, 'src/node/engine.ts', 'src/node/serving.ts', 'src/node/proving.ts'))
+      .flatMap(({ text }) => [...text.matchAll(creation)])
+      .map(([, field, name = '']) => [field, floorOfClass(name)]),
+  );
+  const fieldsAbove = ({ from, text }: { from: string; text: string }) =>
+    [...text.matchAll(/^(?:export )?(?:interface|type) \w*Deps\b.*?\n(?:\n|$(?!.))/gms)]
+      .flatMap(([deps]) => [...deps.matchAll(/(?:^ +|[&=] \{ )readonly (\w+)/gm)])
+      .filter(([, field]) => (floorOfField.get(field) ?? -1) > floorOf(from))
+      .map(([, field]) => `${from} → ${field}`);
+
+  it('name no part of a higher floor', () => {
+    const from = 'src/dht/kademlia/x.ts';
+    for (const field of ['contacts', 'handoff', 'claims', 'ledger', 'books'])
+      expect(
+        fieldsAbove({ from, text: `export interface XDeps {\n  readonly ${field}?: object;\n}\n` }),
+        field,
+      ).to.have.length(1);
+    expect(sources.filter((source) => floorOf(source.from) >= 0).flatMap(fieldsAbove)).to.deep.equal([]);
+  });
+});
+
 describe('the known contacts', () => {
   const write =
     /(?<![#\w])(?:registrations|held|cache|tombstones|deadHosts)\.(?:add|clear|delete|drop|forget|onAnnounced|restore|set)\w*\(/;
 
   it('call nothing above them: their dependencies are options, rules, lower parts and the dispatcher', () => {
-    const { text = '' } = sources.find(({ from }) => from === 'src/dht/contacts/deps.ts') ?? {};
+    const { text = '' } = sources.find(({ from }) => from === 'src/dht/entities/contacts/deps.ts') ?? {};
     const [, fields = ''] = /^export interface ContactsDeps \{\n(.*?)^\}/ms.exec(text) ?? [];
     const names = Array.from(fields.matchAll(/^ {2}readonly (\w+)/gm), ([, name]) => name);
     expect(names).to.have.members([
@@ -231,8 +274,8 @@ describe('the known contacts', () => {
     const writers = sources
       .filter(({ from, text }) => isIn(from, 'src/dht/', 'src/net/', 'src/node/') && write.test(text))
       .map(({ from }) => from);
-    expect(writers).to.include('src/dht/contacts/contacts.ts');
-    expect(writers.filter((from) => !isIn(from, 'src/dht/contacts/'))).to.deep.equal([]);
+    expect(writers).to.include('src/dht/entities/contacts/contacts.ts');
+    expect(writers.filter((from) => !isIn(from, 'src/dht/entities/contacts/'))).to.deep.equal([]);
   });
 });
 

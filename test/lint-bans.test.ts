@@ -22,7 +22,12 @@ const offences = {
 };
 
 describe('the ban on clocks, timers and randomness', () => {
-  const banned = ['src/dht/lookup/x.ts', 'transports/x/x.ts', 'arbiters/x.ts', 'src/node/disgover.ts'];
+  const banned = [
+    'src/dht/kademlia/lookup/x.ts',
+    'transports/x/x.ts',
+    'arbiters/x.ts',
+    'src/node/disgover.ts',
+  ];
   const allowed = ['src/base/runtime/system-runtime.ts', 'src/cli/x.ts', 'test/x.ts'];
   const virtual = 'src/testing/virtual-runtime.ts';
 

@@ -10,10 +10,12 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const strict = new Set([
   'src/base/id',
   'src/base/wire',
-  'src/dht/lookup',
-  'src/dht/routing',
-  'src/dht/contacts',
-  'src/dht/confirm',
+  'src/dht/arbitration',
+  'src/dht/kademlia/lookup',
+  'src/dht/kademlia/routing',
+  'src/dht/entities/find',
+  'src/dht/entities/contacts',
+  'src/dht/entities/confirm',
 ]);
 
 /** Files with only types have no code to cover. Browser versions have code, and run only in the bundle. */
@@ -27,7 +29,9 @@ for (const [path, { lines }] of Object.entries(summary)) {
   if (path === 'total') continue;
   const file = relative(root, path).replaceAll('\\', '/');
   if (isTypesOnly(file)) continue;
-  const name = /^src\/(?:(?:base|io|net|dht)\/)?[^/]+(?=\/)|^[^/]+/.exec(file)[0];
+  const name = /^src\/(?:(?:base|io|net|dht(?:\/kademlia|\/entities|\/features)?)\/)?[^/]+(?=\/)|^[^/]+/.exec(
+    file,
+  )[0];
   const group = groups.get(name) ?? { covered: 0, total: 0 };
   groups.set(name, { covered: group.covered + lines.covered, total: group.total + lines.total });
 }

@@ -1,6 +1,6 @@
 // `npm test` runs the quick tests in several processes, and ends with a summary.
 // With `--all`, it also runs the files and tests that are marked `@slow`, and all tests at their full sizes.
-// `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files, including their slow tests.
+// `npm test -- test/dht/kademlia/lookup/*.test.ts --grep something` runs only these files, including their slow tests.
 // Other options are passed to mocha.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

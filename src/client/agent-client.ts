@@ -7,8 +7,8 @@ import { isWholeId } from '../base/id/whole-id.js';
 import type { Twin } from '../cluster/index.js';
 import type { Member } from '../cluster/member.js';
 import type { BootstrapReport } from '../dht/join-report.js';
-import type { LookupTrace } from '../dht/lookup/trace.js';
-import type { RoutingHealth } from '../dht/routing/health-report.js';
+import type { LookupTrace } from '../dht/kademlia/lookup/trace.js';
+import type { RoutingHealth } from '../dht/kademlia/routing/health-report.js';
 import type { Snapshot } from '../node/snapshot.js';
 import { AgentError } from './agent-error.js';
 import {

@@ -7,7 +7,7 @@ export type { Office, Order } from '../cluster/control/orders.js';
 export type { ClusterChange } from '../cluster/list/changes.js';
 export type { Member } from '../cluster/member.js';
 export type { BootstrapReport } from '../dht/join-report.js';
-export type { LookupTrace } from '../dht/lookup/trace.js';
+export type { LookupTrace } from '../dht/kademlia/lookup/trace.js';
 export {
   AgentClient,
   type ContactFilter,

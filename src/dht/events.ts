@@ -4,8 +4,8 @@ import type { Contact } from '../base/contracts/contact.js';
 import { Emitter } from '../base/emitter.js';
 import type { FaultCode } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
-import type { ArbiterFault } from './contacts/arbitrate.js';
-import type { Conflict, Displacement, Equivocation } from './contacts/conflict.js';
+import type { ArbiterFault } from './arbitration/arbitrate.js';
+import type { Conflict, Displacement, Equivocation } from './arbitration/conflict.js';
 import type { JoinState } from './join-report.js';
 
 export interface RegistrationRefused {

@@ -17,7 +17,7 @@ import {
 import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import type { ArbiterFault } from './contacts/arbitrate.js';
+import type { ArbiterFault } from './arbitration/arbitrate.js';
 import { type DisgoverEvents, Events } from './events.js';
 import type { JoinState } from './join-report.js';
 import type { ResolvedOptions } from './options.js';

@@ -15,47 +15,50 @@ import { wallClock } from '../base/runtime/wall-clock.js';
 import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { type InternerUse, interner } from '../base/wire/contact-interner.js';
-import type { Nodes } from '../base/wire/messages.js';
-import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
-import { Peers } from '../dht/bootstrap/peers.js';
-import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
-import { BlockingCopies } from '../dht/claim/blocking-copies.js';
-import { Claims } from '../dht/claim/claims.js';
-import { FormerOwners } from '../dht/claim/former-owners.js';
-import { Confirmer } from '../dht/confirm/confirmer.js';
-import { HostChecks } from '../dht/confirm/host-checks.js';
-import { Notices } from '../dht/confirm/notices.js';
-import { reannouncePastTombstones } from '../dht/confirm/released.js';
-import { Admission } from '../dht/contacts/admission.js';
-import { Arbitration } from '../dht/contacts/arbitrate.js';
-import { Contacts } from '../dht/contacts/contacts.js';
-import { arbitrateNode } from '../dht/contacts/node-conflicts.js';
-import { GroupSize } from '../dht/liveness/group-size.js';
-import { IndirectProbes } from '../dht/liveness/indirect-probes.js';
-import { Liveness } from '../dht/liveness/liveness.js';
-import { PeerReports } from '../dht/liveness/peer-reports.js';
-import { Quorum } from '../dht/liveness/quorum.js';
-import { UnevenPartitions } from '../dht/liveness/uneven-partitions.js';
-import { CacheConflicts } from '../dht/lookup/cache-conflicts.js';
-import { Finder } from '../dht/lookup/find.js';
-import { LookupRunner } from '../dht/lookup/lookup-runner.js';
+import type { Nodes, Ping, Pong } from '../base/wire/messages.js';
+import { Admission } from '../dht/arbitration/admission.js';
+import { Arbitration } from '../dht/arbitration/arbitrate.js';
+import { arbitrateNode } from '../dht/arbitration/node-conflicts.js';
+import { Confirmer } from '../dht/entities/confirm/confirmer.js';
+import { HostChecks } from '../dht/entities/confirm/host-checks.js';
+import { Notices } from '../dht/entities/confirm/notices.js';
+import { reannouncePastTombstones } from '../dht/entities/confirm/released.js';
+import { Contacts } from '../dht/entities/contacts/contacts.js';
+import { CacheConflicts } from '../dht/entities/find/cache-conflicts.js';
+import { Finder } from '../dht/entities/find/find.js';
+import type { ClaimHooks, WatchHooks } from '../dht/entities/hooks.js';
+import { Registrar } from '../dht/entities/registrar/registrar.js';
+import { BlockingCopies } from '../dht/features/claim/blocking-copies.js';
+import { Claims } from '../dht/features/claim/claims.js';
+import { FormerOwners } from '../dht/features/claim/former-owners.js';
+import { GroupSize } from '../dht/features/claim/group-size.js';
+import { IndirectProbes } from '../dht/features/claim/indirect-probes.js';
+import { UnevenPartitions } from '../dht/features/claim/uneven-partitions.js';
+import { Watches } from '../dht/features/watch/watches.js';
+import { Bridges } from '../dht/kademlia/bridges/bridges.js';
+import { OutOfReach } from '../dht/kademlia/bridges/out-of-reach.js';
+import { Bootstrap } from '../dht/kademlia/join/bootstrap.js';
+import { Peers } from '../dht/kademlia/join/peers.js';
+import { SelfLookup } from '../dht/kademlia/join/self-lookup.js';
+import { Liveness } from '../dht/kademlia/liveness/liveness.js';
+import { PeerReports } from '../dht/kademlia/liveness/peer-reports.js';
+import { Quorum } from '../dht/kademlia/liveness/quorum.js';
+import { LookupRunner } from '../dht/kademlia/lookup/lookup-runner.js';
+import { Quarantine } from '../dht/kademlia/routing/quarantine.js';
+import { Routing } from '../dht/kademlia/routing/routing.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import { OwnNode } from '../dht/own-node.js';
-import { Registrar } from '../dht/registrar/registrar.js';
-import { Bridges } from '../dht/relay/bridges.js';
-import { OutOfReach } from '../dht/relay/out-of-reach.js';
 import { Reports } from '../dht/reports.js';
-import { Quarantine } from '../dht/routing/quarantine.js';
-import { Routing } from '../dht/routing/routing.js';
-import { Watches } from '../dht/watch/watches.js';
+import { answerAsClient } from '../dht/requests/client-only.js';
+import { answerPing } from '../dht/requests/ping.js';
 import { Extensions } from '../net/extensions.js';
 import { type NodesQuery, type RequestOptions, RpcClient } from '../net/rpc/client.js';
-import { answerAsClient } from '../net/rpc/handlers/client-only.js';
 import { DialPolicy } from '../net/session/dial-policy.js';
 import { PeerKeyCache } from '../net/session/peer-key-cache.js';
 import { RateLimiter } from '../net/session/rate-limiter.js';
 import { SharedRoundTrip } from '../net/session/round-trip.js';
 import { SeenNonces } from '../net/session/seen-nonces.js';
+import type { Session } from '../net/session/session.js';
 import { SessionPool } from '../net/session/session-pool.js';
 import { watchCertificates } from './certificate-expiry.js';
 import { Dispatcher } from './dispatcher.js';
@@ -159,6 +162,8 @@ export class Engine extends WithOptions {
   readonly formerOwners: FormerOwners = new FormerOwners(this);
   readonly claims: Claims = new Claims(this);
   readonly watches: Watches = new Watches(this);
+  readonly claimHooks: ClaimHooks = this.claims;
+  readonly watchHooks: WatchHooks = this.watches;
 
   // `listen` adds these if the node has an address.
   handoff: ServingParts['handoff'] | undefined;
@@ -167,6 +172,8 @@ export class Engine extends WithOptions {
   relayService: ServingParts['relayService'] | undefined;
   watchers: ServingParts['watchers'] | undefined;
   ledger: ServingParts['ledger'];
+  replicaHooks: ServingParts['replicaHooks'] | undefined;
+  relayHooks: ServingParts['relayHooks'] | undefined;
   answerFindNode: ServingParts['answerFindNode'] = (request, session) =>
     answerAsClient(request, session, this);
 
@@ -187,6 +194,10 @@ export class Engine extends WithOptions {
     this.self.setAddresses(infos);
     watchCertificates(this);
     this.groupSize.reportIfBelowQuorum();
+  }
+
+  answerPing(request: Ping, session: Session): Pong | Refusal | Promise<Pong> {
+    return answerPing(request, session, this);
   }
 
   /** Whether this node hosts the contact: it has our addresses, or is our own relayed registration. */

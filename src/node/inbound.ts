@@ -1,19 +1,20 @@
 // Forwards incoming links, session events and frames to the parts of the node that handle them.
 
-import type { SelfLookup } from '../dht/bootstrap/self-lookup.js';
 import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { NONCE_BYTES } from '../base/wire/layout.js';
 import type { Hello } from '../base/wire/messages.js';
-import type { Peers } from '../dht/bootstrap/peers.js';
-import type { GroupTerms } from '../dht/claim/pledges/terms.js';
-import type { Handoff } from '../dht/holder/handoff.js';
-import type { GroupSize } from '../dht/liveness/group-size.js';
+import type { Handoff } from '../dht/entities/holder/handoff.js';
+import type { Registrar } from '../dht/entities/registrar/registrar.js';
+import type { GroupSize } from '../dht/features/claim/group-size.js';
+import type { GroupTerms } from '../dht/features/claim/pledges/terms.js';
+import type { RelayService } from '../dht/features/relay-service/relay-service.js';
+import type { Watches } from '../dht/features/watch/watches.js';
+import type { Peers } from '../dht/kademlia/join/peers.js';
+import type { SelfLookup } from '../dht/kademlia/join/self-lookup.js';
 import type { ResolvedOptions } from '../dht/options.js';
-import type { Registrar } from '../dht/registrar/registrar.js';
-import type { RelayService } from '../dht/relay-service/relay-service.js';
+import type { OwnNode } from '../dht/own-node.js';
 import type { Reports } from '../dht/reports.js';
-import type { Watches } from '../dht/watch/watches.js';
 import type { Extensions } from '../net/extensions.js';
 import { type ReceiveDeps, Receiver } from '../net/rpc/receive.js';
 import type { PeerKeyCache } from '../net/session/peer-key-cache.js';
@@ -25,6 +26,7 @@ import type { SessionPool } from '../net/session/session-pool.js';
 
 export type InboundDeps = ReceiveDeps & {
   readonly options: ResolvedOptions;
+  readonly self: OwnNode;
   readonly reports: Reports;
   readonly groupTerms: GroupTerms | undefined;
   readonly extensions: Extensions;

@@ -4,7 +4,7 @@ import { bytesOfContactId } from '../base/id/contact-id.js';
 import { keyOf, keyOfId } from '../base/id/key.js';
 import type { LocalView } from '../base/local-view.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
-import { isHostCopy } from '../dht/contacts/copy.js';
+import { isHostCopy } from '../dht/entities/contacts/copy.js';
 import type { Engine } from './engine.js';
 
 export function localViewOfEngine(engine: Engine): LocalView {

@@ -1,8 +1,8 @@
 // The parts of a node with the option `maxLeaseMs`. A page loads this file only if it sets that option (`proving.browser.ts`).
 
-import type { BookDeps } from '../dht/claim/pledges/book.js';
-import { Books } from '../dht/claim/pledges/books.js';
-import { GroupTerms, type GroupTermsDeps } from '../dht/claim/pledges/terms.js';
+import type { BookDeps } from '../dht/features/claim/pledges/book.js';
+import { Books } from '../dht/features/claim/pledges/books.js';
+import { GroupTerms, type GroupTermsDeps } from '../dht/features/claim/pledges/terms.js';
 
 export interface ProvingParts {
   groupTerms: GroupTerms | undefined;

@@ -1,15 +1,19 @@
 // The parts that only a listening node has: it holds replicas, votes, serves watchers and relays for others. A web
 // page seldom listens, so it loads this file only if it does (`serving.browser.ts`).
 
-import { Ledger, type LedgerDeps } from '../dht/claim/pledges/ledger.js';
-import type { GroupTerms } from '../dht/claim/pledges/terms.js';
-import { Reservations, type ReservationsDeps } from '../dht/claim/reservations.js';
-import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/claim/takeover-votes.js';
-import { Handoff, type HandoffDeps } from '../dht/holder/handoff.js';
-import { Holder, type HolderDeps } from '../dht/holder/holder.js';
-import { RelayService, type RelayServiceDeps } from '../dht/relay-service/relay-service.js';
-import { Watchers, type WatchersDeps } from '../dht/watch/watchers.js';
-import { answerFindNode, type FindNodeDeps } from '../net/rpc/handlers/find-node.js';
+import { Handoff, type HandoffDeps } from '../dht/entities/holder/handoff.js';
+import { Holder, type HolderDeps } from '../dht/entities/holder/holder.js';
+import type { ShareFetch } from '../dht/entities/holder/share-fetch.js';
+import type { RelayHooks, VoterHooks } from '../dht/entities/hooks.js';
+import type { FormerOwners } from '../dht/features/claim/former-owners.js';
+import { Ledger, type LedgerDeps } from '../dht/features/claim/pledges/ledger.js';
+import type { GroupTerms } from '../dht/features/claim/pledges/terms.js';
+import { Reservations, type ReservationsDeps } from '../dht/features/claim/reservations.js';
+import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/features/claim/takeover-votes.js';
+import { RelayService, type RelayServiceDeps } from '../dht/features/relay-service/relay-service.js';
+import { Watchers, type WatchersDeps } from '../dht/features/watch/watchers.js';
+import type { ReplicaHooks } from '../dht/kademlia/hooks.js';
+import { answerFindNode, type FindNodeDeps } from '../dht/requests/find-node.js';
 import type { ReceiveDeps } from '../net/rpc/receive.js';
 
 export interface ServingParts {
@@ -21,6 +25,9 @@ export interface ServingParts {
   watchers: Watchers;
   /** Only with the option `maxLeaseMs`. */
   ledger: Ledger | undefined;
+  replicaHooks: ReplicaHooks;
+  voterHooks: VoterHooks;
+  relayHooks: RelayHooks;
   answerFindNode: ReceiveDeps['answerFindNode'];
 }
 
@@ -31,7 +38,7 @@ type AllDeps = HolderDeps &
   RelayServiceDeps &
   WatchersDeps &
   FindNodeDeps &
-  LedgerDeps & { readonly groupTerms: GroupTerms | undefined };
+  LedgerDeps & { readonly groupTerms: GroupTerms | undefined; readonly formerOwners: FormerOwners };
 
 /** Adds the parts to the engine. They read each other from it, so a constructor may use only earlier ones. */
 export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
@@ -43,5 +50,28 @@ export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<
   engine.relayService = new RelayService(engine);
   engine.watchers = new Watchers(engine);
   engine.ledger = engine.groupTerms && new Ledger(engine, engine.groupTerms);
+  engine.replicaHooks = replicaHooksOf(engine.handoff);
+  engine.voterHooks = voterHooksOf(engine.reservations, engine.formerOwners);
+  engine.relayHooks = engine.relayService;
   engine.answerFindNode = (request, session) => answerFindNode(request, session, engine);
+}
+
+function replicaHooksOf({ share, shareSender, receiver }: Handoff): ReplicaHooks {
+  return {
+    isSettled: () => share.isSettled,
+    onSeedAnswered: (seed) => share.onSeed(seed),
+    beginFetch: (isJoining) => share.beginFetch(isJoining),
+    finishFetch: (fetch: ShareFetch) => void share.finishFetch(fetch),
+    onGoodbye: (node) => receiver.onHostClosed(node),
+    onSuccessor: (session) => shareSender.resendReplicas(session),
+  };
+}
+
+function voterHooksOf(reservations: Reservations, formerOwners: FormerOwners): VoterHooks {
+  return {
+    deadStampOf: (id, claimant) => reservations.deadStampOf(id, claimant),
+    beforeTakeover: (id, successor, deadStamp) => formerOwners.retireIfKnownSilent(id, successor, deadStamp),
+    onAnnounced: (id, from, formerCopies) => reservations.onAnnounced(id, from, formerCopies),
+    onFormerOwnerAnnounced: (copy) => formerOwners.onFormerOwnerAnnounced(copy),
+  };
 }

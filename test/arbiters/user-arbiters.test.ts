@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { ArbiterFunction } from '../../src/base/contracts/arbiter.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { Arbitration } from '../../src/dht/contacts/arbitrate.js';
+import { Arbitration } from '../../src/dht/arbitration/arbitrate.js';
 import type { Contact } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedGroup } from '../support/simulated-group.js';

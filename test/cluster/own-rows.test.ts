@@ -3,7 +3,7 @@ import type { ContactId } from '../../src/base/id/contact-id.js';
 import { limits } from '../../src/base/limits.js';
 import { Directory } from '../../src/cluster/directory/directory.js';
 import { OwnRows } from '../../src/cluster/hosting/own-rows.js';
-import { LocalRegistrations } from '../../src/dht/contacts/local-registrations.js';
+import { LocalRegistrations } from '../../src/dht/entities/contacts/local-registrations.js';
 import { encodedOf } from '../support/contacts.js';
 import { idOf } from '../support/ids.js';
 

@@ -1,4 +1,4 @@
-// Checks the invariant of `src/dht/liveness/liveness.ts`: a peer that a node skips or drops is silent or gone in its record.
+// Checks the invariant of `src/dht/kademlia/liveness/liveness.ts`: a peer that a node skips or drops is silent or gone in its record.
 //
 // It looks into the nodes, because a breach gives a wrong result only if it hits all holders of a name during a call.
 

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { compareDistance } from '../../src/base/id/distance.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { HeldContacts } from '../../src/dht/contacts/held-contacts.js';
+import { HeldContacts } from '../../src/dht/entities/contacts/held-contacts.js';
 import { Disgover, type Transport } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { contactWith } from '../support/bad-json.js';

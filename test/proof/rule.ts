@@ -1,7 +1,12 @@
 // The rule that the search checks, and the ways to switch off one of its parts.
 
-import * as product from '../../src/dht/claim/pledges/rules.js';
-import { leaseStartOf, NEVER, type Receipt, verdictOnRequest } from '../../src/dht/claim/pledges/rules.js';
+import * as product from '../../src/dht/features/claim/pledges/rules.js';
+import {
+  leaseStartOf,
+  NEVER,
+  type Receipt,
+  verdictOnRequest,
+} from '../../src/dht/features/claim/pledges/rules.js';
 
 /** The product's pure functions, and four facts of `ledger.ts` and `keeper.ts` that `seat.ts` restates. */
 export const RULE = {

@@ -1,6 +1,6 @@
 // A breadth-first search of all that two hosts can do with one name, for a state in which both own it.
 
-import { NEVER } from '../../src/dht/claim/pledges/rules.js';
+import { NEVER } from '../../src/dht/features/claim/pledges/rules.js';
 import type { Rule, Size } from './rule.js';
 import { HOST_NAMES, HOSTS, SeatModel, ticksBetween } from './seat.js';
 import { EMPTY_SET, type Event, FIRST_SET, SeatSets, type Turn } from './seat-sets.js';

@@ -3,7 +3,7 @@
 // Times are whole ticks, and the present is always 0. A time that is too long ago to matter stops receding, so the
 // number of states is finite.
 
-import { NEVER } from '../../src/dht/claim/pledges/rules.js';
+import { NEVER } from '../../src/dht/features/claim/pledges/rules.js';
 import { countsFor, type Rule, type Size } from './rule.js';
 
 export type Host = 0 | 1;

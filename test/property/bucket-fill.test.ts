@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { closestOf } from '../../src/base/id/closest-list.js';
 import { bucketIndex } from '../../src/base/id/distance.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { BucketFill } from '../../src/dht/routing/bucket-fill.js';
+import { BucketFill } from '../../src/dht/kademlia/routing/bucket-fill.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { contactAtDistance } from '../support/contacts.js';
 import { keyOfName } from '../support/ids.js';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { bucketIndex, compareDistance } from '../../src/base/id/distance.js';
 import type { Key } from '../../src/base/id/key.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { RoutingTable } from '../../src/dht/routing/routing-table.js';
+import { RoutingTable } from '../../src/dht/kademlia/routing/routing-table.js';
 import { contactAtDistance } from '../support/contacts.js';
 import { keyAtDistance, keyOfName } from '../support/ids.js';
 import { sized } from '../support/size.js';

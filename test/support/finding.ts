@@ -5,11 +5,11 @@ import type { ArbiterFunction, ArbiterParts } from '../../src/base/contracts/arb
 import type { Contact } from '../../src/base/contracts/contact.js';
 import type { Refusal } from '../../src/base/errors.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
-import type { Contacts } from '../../src/dht/contacts/contacts.js';
-import type { Copy } from '../../src/dht/contacts/copy.js';
-import { Liveness } from '../../src/dht/liveness/liveness.js';
-import { Finder } from '../../src/dht/lookup/find.js';
-import { Quarantine } from '../../src/dht/routing/quarantine.js';
+import type { Contacts } from '../../src/dht/entities/contacts/contacts.js';
+import type { Copy } from '../../src/dht/entities/contacts/copy.js';
+import { Finder } from '../../src/dht/entities/find/find.js';
+import { Liveness } from '../../src/dht/kademlia/liveness/liveness.js';
+import { Quarantine } from '../../src/dht/kademlia/routing/quarantine.js';
 import { Extensions } from '../../src/net/extensions.js';
 import { AskedHosts } from './asked-hosts.js';
 import { LookupNetwork, type LookupNetworkOptions } from './lookup-network.js';

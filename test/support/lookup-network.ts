@@ -7,7 +7,7 @@ import { type Abortable, abortable, onAbort } from '../../src/base/runtime/abort
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { CopyFacts, Nodes } from '../../src/base/wire/messages.js';
-import { LookupRunner } from '../../src/dht/lookup/lookup-runner.js';
+import { LookupRunner } from '../../src/dht/kademlia/lookup/lookup-runner.js';
 import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { contactOf } from './contacts.js';

@@ -3,9 +3,9 @@
 import type { Refusal } from '../../src/base/errors.js';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { Contacts } from '../../src/dht/contacts/contacts.js';
-import { asConfirmed, type Copy, unconfirmedCopy } from '../../src/dht/contacts/copy.js';
-import type { Sender } from '../../src/dht/contacts/rights.js';
+import type { Contacts } from '../../src/dht/entities/contacts/contacts.js';
+import { asConfirmed, type Copy, unconfirmedCopy } from '../../src/dht/entities/contacts/copy.js';
+import type { Sender } from '../../src/dht/entities/contacts/rights.js';
 
 export type Observation =
   | { readonly type: 'registered' | 'pinged' }

@@ -1,10 +1,11 @@
 // The parts of a node that answer requests, each method of which a test can replace.
 
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { answerFindNode, type FindNodeDeps } from '../../src/net/rpc/handlers/find-node.js';
+import { answerFindNode, type FindNodeDeps } from '../../src/dht/requests/find-node.js';
+import { answerPing, type PingDeps } from '../../src/dht/requests/ping.js';
 import type { ReceiveDeps } from '../../src/net/rpc/receive.js';
 
-type Deps = ReceiveDeps & FindNodeDeps;
+type Deps = ReceiveDeps & FindNodeDeps & PingDeps;
 
 export type Answering = Partial<
   Pick<Deps['holder'], 'handleAnnounce' | 'handleWithdrawal' | 'contactToServe' | 'awaitDialBack'> &
@@ -83,6 +84,9 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
       reconciler: { onNodeJoined: unexpected },
       shareSender: { handleRequest: unexpected },
       receiver: { enqueue: unexpected },
+    },
+    answerPing(request, session) {
+      return answerPing(request, session, this);
     },
     answerFindNode(request, session) {
       return answerFindNode(request, session, this);

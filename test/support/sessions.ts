@@ -106,7 +106,8 @@ export class SessionPeer {
     this.secrets = new GroupSecrets(secret);
     this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(32));
     const refused = (_remote: string, refusal: Refusal) => this.refusals.push(refusal);
-    const receiver = new Receiver({ ...receiveDeps(this.contact, { refused, ...receive }), self: this });
+    const deps = { ...receiveDeps(this.contact, { refused, ...receive }), self: this };
+    const receiver = new Receiver(deps);
     this.pool = new SessionPool([this.#transport], {
       now: () => runtime.now(),
       alarms: new Alarms(runtime),

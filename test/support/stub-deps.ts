@@ -2,9 +2,9 @@
 
 import type { Key } from '../../src/base/id/key.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { Conflict, Equivocation } from '../../src/dht/contacts/conflict.js';
-import type { ContactsDeps } from '../../src/dht/contacts/deps.js';
-import type { LookupRunnerDeps } from '../../src/dht/lookup/lookup-runner.js';
+import type { Conflict, Equivocation } from '../../src/dht/arbitration/conflict.js';
+import type { ContactsDeps } from '../../src/dht/entities/contacts/deps.js';
+import type { LookupRunnerDeps } from '../../src/dht/kademlia/lookup/lookup-runner.js';
 
 export interface LookupStubs
   extends Pick<LookupRunnerDeps, 'alarms' | 'findNode'>,

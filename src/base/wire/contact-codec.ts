@@ -120,7 +120,7 @@ export class EncodedContact {
     return contact;
   }
 
-  /** Whether this is a merge beyond the limits of a host's contact; see `dht/contacts/large-sets.ts`. */
+  /** Whether this is a merge beyond the limits of a host's contact; see `dht/arbitration/large-sets.ts`. */
   get isLarge(): boolean {
     return (this.#marks & LARGE) > 0;
   }

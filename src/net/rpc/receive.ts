@@ -10,16 +10,18 @@ import {
   isAnnouncing,
   type Nodes,
   type Part,
+  type Ping,
+  type Pong,
   type Reply,
   type Request,
 } from '../../base/wire/messages.js';
 import type { Extensions } from '../extensions.js';
 import type { RateLimiter } from '../session/rate-limiter.js';
 import type { Session } from '../session/session.js';
-import { answerPing, type PingDeps } from './handlers/ping.js';
 import { LargeReplies } from './large-replies.js';
 
-export type ReceiveDeps = PingDeps & {
+export interface ReceiveDeps {
+  answerPing(request: Ping, session: Session): Pong | Refusal | Promise<Pong>;
   answerFindNode(request: FindNode, session: Session): Nodes | Refusal | Promise<Nodes | Refusal>;
   readonly extensions?: Extensions;
   readonly alarms: Pick<Alarms, 'after'>;
@@ -30,7 +32,7 @@ export type ReceiveDeps = PingDeps & {
     /** Reports a bug of this node. The peer sees only the code INTERNAL. */
     fault(error: unknown): void;
   };
-};
+}
 
 type Extra = readonly Part[] | undefined;
 
@@ -100,7 +102,7 @@ export class Receiver {
     }
     try {
       const reply =
-        type === 'ping' ? answerPing(request, session, deps) : deps.answerFindNode(request, session);
+        type === 'ping' ? deps.answerPing(request, session) : deps.answerFindNode(request, session);
       if (reply instanceof Promise) void this.#answerLater(session, id, reply, extra);
       else this.#answer(session, id, reply, extra);
     } catch (error) {

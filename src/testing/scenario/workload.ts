@@ -3,7 +3,7 @@
 import { closestOf } from '../../base/id/closest-list.js';
 import { bytesOfContactId, contactIdOfBytes, parseContactId } from '../../base/id/contact-id.js';
 import { keyOf } from '../../base/id/key.js';
-import type { LookupTrace } from '../../dht/lookup/trace.js';
+import type { LookupTrace } from '../../dht/kademlia/lookup/trace.js';
 import type { LookupOutcome, ScenarioEvent } from './events.js';
 import { type Cost, FREE, meter } from './meter.js';
 import type { ResolvedScenario } from './resolve-scenario.js';

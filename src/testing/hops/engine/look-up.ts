@@ -5,7 +5,7 @@ import { contactIdOfBytes } from '../../../base/id/contact-id.js';
 import { decode } from '../../../base/wire/decode.js';
 import { Kind } from '../../../base/wire/layout.js';
 import type { FindNode } from '../../../base/wire/messages.js';
-import type { LookupStep } from '../../../dht/lookup/trace.js';
+import type { LookupStep } from '../../../dht/kademlia/lookup/trace.js';
 import type { SimulatedHost } from '../../host.js';
 import { type Cost, FREE, meter } from '../../scenario/meter.js';
 import type { ScenarioNode } from '../../scenario/scenario-node.js';

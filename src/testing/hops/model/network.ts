@@ -3,10 +3,10 @@
 import type { Key } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import { DisjointLookup } from '../../../dht/lookup/disjoint-lookup.js';
-import { likelyHolders } from '../../../dht/lookup/holders.js';
-import { Lookup } from '../../../dht/lookup/lookup.js';
-import type { LookupMachine } from '../../../dht/lookup/run-lookup.js';
+import { DisjointLookup } from '../../../dht/kademlia/lookup/disjoint-lookup.js';
+import { likelyHolders } from '../../../dht/kademlia/lookup/holders.js';
+import { Lookup } from '../../../dht/kademlia/lookup/lookup.js';
+import type { LookupMachine } from '../../../dht/kademlia/lookup/run-lookup.js';
 import { samplerOf } from '../../distribution.js';
 import { remembered } from '../../remembered.js';
 import { SeededRandom } from '../../seeded-random.js';

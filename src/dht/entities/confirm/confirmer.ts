@@ -1,0 +1,190 @@
+// Computes the value of an id from its copies, after confirming stale copies with their hosts. A holder does
+// this before it responds. A find does it for local copies, and for responses that the holder did not
+// confirm.
+
+import type { Runtime } from '../../../base/contracts/runtime.js';
+import { limits } from '../../../base/limits.js';
+import { RateLimit } from '../../../base/runtime/rate-limit.js';
+import type { Freshness } from '../../../base/wire/messages.js';
+import {
+  type Confirmation,
+  type Copy,
+  type HostCopy,
+  hasOwnAddress,
+  isHostCopy,
+  isUsableUnasked,
+} from '../contacts/copy.js';
+import type { Values } from '../contacts/values.js';
+import type { HostChecks } from './host-checks.js';
+
+export interface ConfirmerDeps {
+  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly contacts: { readonly values: Values };
+  readonly hostChecks: Pick<HostChecks, 'askWithin'>;
+}
+
+export interface ConfirmOptions extends Freshness {
+  /** Whether to drop a copy if its host refuses the connection. By default, that host counts as unresponsive. */
+  readonly dropsIfConnectionRefused?: boolean;
+}
+
+/**
+ * A host can refer us to another host's contact that the arbiter prefers to its own. One call follows at most
+ * this many such referrals.
+ */
+const MAX_REFERRALS = 3;
+/** How many referrals this node may follow in a burst, before its rate limit applies. */
+const REFERRAL_BURST = 100;
+
+export class Confirmer {
+  readonly #deps: ConfirmerDeps;
+  readonly #referralLimit = new RateLimit(REFERRAL_BURST, limits.verificationsPerSecond);
+
+  constructor(deps: ConfirmerDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * The arbiter's result for the copies, after confirming stale ones with their hosts. It is `undefined` if no
+   * usable copy remains. Returns a promise only if a host must be asked. Never rejects.
+   */
+  confirmedValueOf(
+    copies: readonly Copy[],
+    options: ConfirmOptions,
+  ): Copy | undefined | Promise<Copy | undefined> {
+    const freshSince = this.#deps.options.runtime.now() - options.maxAgeMs;
+    const value = this.#deps.contacts.values.arbitrate(copies);
+    if (value === undefined) return undefined;
+    const contributingCopies = value.isMerge ? copies : [value];
+    if (contributingCopies.every((copy) => isUsableUnasked(copy, freshSince))) return value;
+    return new ConfirmationRound(copies, options, this.#referralLimit, this.#deps).run(freshSince);
+  }
+}
+
+/** Asks the hosts of one id about their stale copies, and computes the id's value from the responses. */
+class ConfirmationRound {
+  readonly #deps: ConfirmerDeps;
+  readonly #options: ConfirmOptions;
+  readonly #referralLimit: RateLimit;
+  readonly #deadline: number;
+  readonly #initialCopies: readonly Copy[];
+  /** The contacts that, according to the hosts we asked, the arbiter prefers to their own. */
+  readonly #referrals: Copy[] = [];
+  /** The copies that are confirmed or trusted, or are still waiting for their hosts' responses. */
+  readonly #candidates: Set<Copy>;
+  /** Copies that were confirmed in the past, but whose hosts do not respond now. */
+  readonly #copiesOfSilentHosts: Copy[] = [];
+  /** All copies that their hosts have neither confirmed nor denied. */
+  readonly #unansweredCopies: Copy[] = [];
+  readonly #pendingChecks = new Map<Copy, Promise<void>>();
+
+  constructor(
+    copies: readonly Copy[],
+    options: ConfirmOptions,
+    referralLimit: RateLimit,
+    deps: ConfirmerDeps,
+  ) {
+    this.#deps = deps;
+    this.#options = options;
+    this.#referralLimit = referralLimit;
+    this.#deadline = this.#now + options.waitMs;
+    this.#initialCopies = [...copies];
+    this.#candidates = new Set(copies);
+  }
+
+  /** Checks the copies that were last confirmed before `freshSince`, and resolves to the id's value. */
+  async run(freshSince: number): Promise<Copy | undefined> {
+    // Ask all hosts in parallel, so that one unresponsive host cannot use up the time for the others.
+    for (const copy of this.#initialCopies)
+      if (!copy.isMerge && !isUsableUnasked(copy, freshSince)) this.#askHost(copy);
+    while (this.#pendingChecks.size > 0) {
+      const bestCopy = this.#deps.contacts.values.arbitrate([...this.#candidates]) as Copy;
+      // A merge depends on every host's response. A single winner depends only on its own host's.
+      if (bestCopy.isMerge) await Promise.all(this.#pendingChecks.values());
+      else if (this.#pendingChecks.has(bestCopy)) await this.#pendingChecks.get(bestCopy);
+      else break;
+    }
+    return this.#computeValue();
+  }
+
+  get #now(): number {
+    return this.#deps.options.runtime.now();
+  }
+
+  #askHost(copy: HostCopy): void {
+    // For a watched id, even an old record that the host is down will do: the watcher is told if the host
+    // returns.
+    const maxFailureAgeMs = this.#options.isWatched ? Infinity : this.#options.maxAgeMs;
+    const check = this.#deps.hostChecks
+      .askWithin(copy, this.#deadline - this.#now, maxFailureAgeMs)
+      .then((confirmation) => this.#recordResult(copy, confirmation));
+    this.#pendingChecks.set(copy, check);
+  }
+
+  #recordResult(copy: Copy, confirmation: Confirmation): void {
+    this.#pendingChecks.delete(copy);
+    this.#candidates.delete(copy);
+    if (confirmation.type === 'silent' || confirmation.type === 'trusted') {
+      this.#recordUnanswered(copy, confirmation);
+      return;
+    }
+    if (confirmation.type === 'confirmed') this.#candidates.add(confirmation.copy);
+    if (confirmation.better !== undefined) this.#followReferral(confirmation.better);
+  }
+
+  /** Handles a copy whose host did not respond (`silent`), or could not be asked (`trusted`). */
+  #recordUnanswered(copy: Copy, confirmation: Extract<Confirmation, { type: 'silent' | 'trusted' }>): void {
+    this.#unansweredCopies.push(copy);
+    // An unconfirmed copy may be used only if its host confirms it, so it plays no part in the value.
+    if (copy.status === 'unconfirmed') return;
+    if (confirmation.type === 'trusted') {
+      this.#candidates.add(copy);
+      return;
+    }
+    // A refused connection shows that the host has exited only if the address is its own, and not a relay's.
+    const hasHostExited = confirmation.isRefused && hasOwnAddress(copy.contact);
+    if (hasHostExited && this.#options.dropsIfConnectionRefused) return;
+    this.#copiesOfSilentHosts.push(copy);
+  }
+
+  /**
+   * Starts to confirm a contact that a host has named as the winner over its own, unless we already have that
+   * contact or have followed too many referrals.
+   */
+  #followReferral(referral: HostCopy): void {
+    const hasSameContact = ({ contact }: Copy) => contact.equals(referral.contact);
+    if (this.#initialCopies.some(hasSameContact) || this.#referrals.some(hasSameContact)) return;
+    this.#referrals.push(referral);
+    if (this.#referrals.length > MAX_REFERRALS || !this.#referralLimit.take(this.#now)) return;
+    this.#candidates.add(referral);
+    this.#askHost(referral);
+  }
+
+  /** Applies the arbiter to the remaining copies, leaving out those that are still being checked. */
+  #computeValue(): Copy | undefined {
+    const { values } = this.#deps.contacts;
+    const { alive } = this.#options;
+    const usableCopies = [...this.#candidates].filter((copy) => !this.#pendingChecks.has(copy));
+    if (usableCopies.some(isHostCopy)) {
+      const value = values.arbitrateWithSilent(usableCopies, this.#copiesOfSilentHosts, alive) as Copy;
+      // If the arbiter prefers a contact whose host we could not reach, mark the value with `silent: 'winner'`.
+      // Other nodes may be able to reach that host.
+      return this.#losesToUnansweredCopy(value) ? { ...value, silent: 'winner' } : value;
+    }
+    // Any usable copies are merged contacts, which have no host of their own. They are valid only together with
+    // some host's copy, and only unresponsive hosts are left to provide one.
+    if (this.#copiesOfSilentHosts.length === 0) return undefined;
+    return values.arbitrateWithSilent([], [...usableCopies, ...this.#copiesOfSilentHosts], alive);
+  }
+
+  /**
+   * Whether the arbiter prefers one of `#unansweredCopies` to `value`. Always false for a set, which has no
+   * single winner, and if the host of `value` did not respond either.
+   */
+  #losesToUnansweredCopy(value: Copy): boolean {
+    const { values } = this.#deps.contacts;
+    if (values.isSet(value) || value.silent === 'host') return false;
+    const bestCopy = values.arbitrate([value, ...this.#unansweredCopies]) as Copy;
+    return !bestCopy.contact.equals(value.contact) && !bestCopy.isMerge;
+  }
+}

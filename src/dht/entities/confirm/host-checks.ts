@@ -1,0 +1,256 @@
+// Asks hosts whether they still have their registrations. Each host is asked about one batch of copies at a
+// time. Responses update the stores, even if they arrive too late for the caller.
+
+import type { Runtime } from '../../../base/contracts/runtime.js';
+import { DisgoverError } from '../../../base/errors.js';
+import { evidenceOf, provesExit } from '../../../base/evidence.js';
+import { binaryText } from '../../../base/id/bytes.js';
+import { limits } from '../../../base/limits.js';
+import type { Alarms } from '../../../base/runtime/alarms.js';
+import { LatestMap } from '../../../base/runtime/latest-map.js';
+import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
+import { isRelayedOnly } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { batchesOf } from '../../../base/wire/frames.js';
+import { DIGEST_HASH_BYTES } from '../../../base/wire/layout.js';
+import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import { times } from '../../times.js';
+import {
+  type Confirmation,
+  type Copy,
+  copyToStore,
+  type HostCopy,
+  hostKeyOf,
+  mayAnswerLater,
+} from '../contacts/copy.js';
+import { askAbout, askByDigests, type QuestionDeps, SILENT } from './questions.js';
+
+export interface HostChecksDeps extends QuestionDeps {
+  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly alarms: Alarms;
+  readonly reports: { fault(error: unknown): void };
+}
+
+interface Check extends Resolvers<Confirmation> {
+  readonly copy: HostCopy;
+  /** Whether to tell the host that another contact may have superseded its own. */
+  isOutranked: boolean;
+}
+
+interface HostQueue {
+  /** Keyed by the contact's bytes. Has at most one entry for each copy at this node. */
+  readonly unsentChecks: Map<string, Check>;
+  /** When the PING in flight was sent. */
+  askedAt: number;
+  /** How many batches have shown that the process behind the copies still runs. */
+  confirmedBatches: number;
+}
+
+interface Failure {
+  readonly confirmation: Extract<Confirmation, { type: 'silent' }>;
+  readonly failedAt: number;
+}
+
+/** Each copy in a batch may need a PING of its own, and a relay passes on only 64 PINGs at a time. */
+const MAX_COPIES_PER_BATCH = 48;
+/** The size of the length prefix of an id on the wire. */
+const ID_LENGTH_BYTES = 1;
+const TRUSTED: Confirmation = Object.freeze({ type: 'trusted' });
+
+export class HostChecks {
+  readonly #deps: HostChecksDeps;
+  // One queue for each host that is being asked, and so at most one for each copy at this node.
+  readonly #queues = new LazyMap<string, HostQueue>();
+  readonly #recentFailures = new LatestMap<string, Failure>(limits.silentHosts);
+
+  constructor(deps: HostChecksDeps) {
+    this.#deps = deps;
+  }
+
+  get silentHostCount(): number {
+    return this.#recentFailures.size;
+  }
+
+  /**
+   * Asks the host to confirm the copy, with a request sent after this call. Never rejects.
+   * @param isOutranked Tells the host that another contact may have superseded its own.
+   */
+  ask(copy: HostCopy, isOutranked = false): Promise<Confirmation> {
+    const hostKey = hostKeyOf(copy.contact, copy.host);
+    const activeQueue = this.#queues.get(hostKey);
+    const queue = activeQueue ?? { unsentChecks: new Map(), askedAt: this.#now, confirmedBatches: 0 };
+    const check = getOrAddCheck(queue, copy);
+    if (isOutranked) check.isOutranked = true;
+    if (activeQueue === undefined) void this.#sendBatches(hostKey, queue);
+    return check.promise;
+  }
+
+  /**
+   * Asks the host to confirm the copy, and waits at most `waitMs`. If a recent request to the host has failed,
+   * returns that cached failure at once.
+   * @param maxFailureAgeMs How old such a failure may be. The value is raised to at least times.minSilentHostMs,
+   *   and capped at times.silentHostMs.
+   */
+  askWithin(copy: HostCopy, waitMs: number, maxFailureAgeMs: number): Promise<Confirmation> {
+    const hostKey = hostKeyOf(copy.contact, copy.host);
+    const failure = this.#recentFailures.get(hostKey);
+    const failureLifetimeMs = Math.min(times.silentHostMs, Math.max(maxFailureAgeMs, times.minSilentHostMs));
+    if (failure === undefined || this.#now - failure.failedAt >= failureLifetimeMs)
+      return this.#withTimeLimit(this.ask(copy), hostKey, waitMs);
+    // A caller that needs a fresh result accepts a cached failure only briefly, so refresh it in the background.
+    // Otherwise thousands of claims could have to wait for the same host to time out again.
+    const needsFreshResult = failureLifetimeMs === times.minSilentHostMs;
+    const isSlowToFail = !failure.confirmation.isRefused;
+    if (needsFreshResult && isSlowToFail && !this.#queues.has(hostKey)) void this.ask(copy);
+    return Promise.resolve(failure.confirmation);
+  }
+
+  /** Whether our last request to the copy's host has failed, at most `maxAgeMs` ago. */
+  hasFailedWithin({ contact, host }: HostCopy, maxAgeMs: number): boolean {
+    const failure = this.#recentFailures.get(hostKeyOf(contact, host));
+    return failure !== undefined && this.#now - failure.failedAt < maxAgeMs;
+  }
+
+  isAsking({ contact, host }: HostCopy): boolean {
+    return this.#queues.has(hostKeyOf(contact, host));
+  }
+
+  /** Whether the copy's host has exited, or has failed to respond just now. */
+  isDown(copy: HostCopy): boolean {
+    const failure = this.#recentFailures.get(hostKeyOf(copy.contact, copy.host));
+    if (failure === undefined) return false;
+    return !mayAnswerLater(failure.confirmation, copy) || this.#now - failure.failedAt < times.silentNodeMs;
+  }
+
+  /** Forgets a cached failure, because the host has just announced the contact. */
+  forgetFailure(contact: EncodedContact, host: EncodedContact): void {
+    if (this.#recentFailures.size > 0) this.#recentFailures.delete(hostKeyOf(contact, host.id));
+  }
+
+  get #now(): number {
+    return this.#deps.options.runtime.now();
+  }
+
+  /**
+   * Waits at most `waitMs` for the confirmation. On timeout, resolves to SILENT if the host has confirmed nothing
+   * meanwhile. If it has confirmed other copies, it is merely busy, so the result is TRUSTED: the copy was not
+   * checked, but there is no reason to doubt it.
+   */
+  #withTimeLimit(
+    confirmation: Promise<Confirmation>,
+    hostKey: string,
+    waitMs: number,
+  ): Promise<Confirmation> {
+    const { alarms } = this.#deps;
+    const queue = this.#queues.get(hostKey) as HostQueue;
+    const confirmedBatchesAtStart = queue.confirmedBatches;
+    const deadline = this.#now + waitMs;
+    return new Promise((resolve) => {
+      // Count `waitMs` from when the pending PING was sent, which may be before this call.
+      let alarm = alarms.at(queue.askedAt + waitMs, () => {
+        const hasHostResponded = queue.confirmedBatches > confirmedBatchesAtStart;
+        if (hasHostResponded) alarm = alarms.at(deadline, () => resolve(TRUSTED));
+        else resolve(SILENT);
+      });
+      void confirmation.then(resolve).then(() => alarm.cancel());
+    });
+  }
+
+  /** Sends a host's checks, one batch at a time. If a batch fails, all remaining checks share that failure. */
+  async #sendBatches(hostKey: string, queue: HostQueue): Promise<void> {
+    this.#queues.set(hostKey, queue);
+    // Yield once, so that checks that the caller queues in a loop go into the same batch.
+    await undefined;
+    while (queue.unsentChecks.size > 0) {
+      const batch = takeBatch(queue.unsentChecks);
+      queue.askedAt = this.#now;
+      try {
+        await this.#askAboutBatch(batch, queue.askedAt);
+        this.#recentFailures.delete(hostKey);
+        if (await isFromRunningHost(batch)) queue.confirmedBatches++;
+      } catch (error) {
+        const confirmation = this.#recordFailure(hostKey, error);
+        for (const check of [...batch, ...queue.unsentChecks.values()]) check.resolve(confirmation);
+        break;
+      }
+    }
+    this.#queues.delete(hostKey);
+  }
+
+  /** Tries to confirm the whole batch with one PING of digests (hashes), then asks about the rest one by one. */
+  async #askAboutBatch(batch: readonly Check[], askedAt: number): Promise<void> {
+    const copies = batch.map(({ copy }) => copy);
+    const canUseDigests = copies.length > 1 && !isRelayedOnly((copies[0] as Copy).contact);
+    const digestResults = canUseDigests ? await askByDigests(copies, this.#deps, askedAt) : [];
+    await Promise.all(batch.map((check, i) => this.#completeCheck(check, digestResults[i], askedAt)));
+  }
+
+  /** Resolves one check of a batch, and updates or removes the stored replica to match the host's response. */
+  async #completeCheck(
+    { copy, isOutranked, resolve }: Check,
+    digestResult: Confirmation | undefined,
+    askedAt: number,
+  ): Promise<void> {
+    const { contacts } = this.#deps;
+    // It takes a separate PING to tell the host that its contact has been superseded.
+    const needsOwnPing = isOutranked || digestResult === undefined;
+    let confirmation = needsOwnPing ? await askAbout(copy, isOutranked, this.#deps, askedAt) : digestResult;
+    // A withdrawal that has arrived since we asked may be newer than the confirmation, which must not undo it.
+    if (confirmation.type === 'confirmed' && contacts.held.tombstones.wasAddedSince(copy.contact.id, askedAt))
+      confirmation = await askAbout(copy, isOutranked, this.#deps, this.#now);
+    if (confirmation.type === 'confirmed')
+      contacts.replicas.storeConfirmed(copy, copyToStore(confirmation), askedAt);
+    else if (confirmation.type === 'denied') contacts.replicas.removeDenied(copy, askedAt);
+    resolve(confirmation);
+  }
+
+  /** Turns a failed request into a result for its checks. Caches the result if the failure lies with the host. */
+  #recordFailure(hostKey: string, error: unknown): Confirmation {
+    if (error instanceof DisgoverError) {
+      // This node cannot or may not dial the host, so it has no reason to doubt the host's contacts.
+      if (wasNotDialled(error)) return TRUSTED;
+      // Do not cache a failure that our own overload caused.
+      if (evidenceOf(error) === 'none') return SILENT;
+    } else {
+      this.#deps.reports.fault(error);
+    }
+    const confirmation = { type: 'silent', isRefused: provesExit(error) } as const;
+    this.#recentFailures.set(hostKey, { confirmation, failedAt: this.#now });
+    return confirmation;
+  }
+}
+
+/** A new process at the host's address responds too, but gives no reason to trust the copies of the old one. */
+async function isFromRunningHost(batch: readonly Check[]): Promise<boolean> {
+  const types = (await Promise.all(batch.map(({ promise }) => promise))).map(({ type }) => type);
+  return types.includes('confirmed') && !types.includes('silent');
+}
+
+/** Queues a check of the copy. Callers that ask about an identical contact share one check. */
+function getOrAddCheck({ unsentChecks }: HostQueue, copy: HostCopy): Check {
+  const contactKey = binaryText(copy.contact.bytes);
+  const check = unsentChecks.get(contactKey) ?? {
+    copy,
+    isOutranked: false,
+    ...withResolvers<Confirmation>(),
+  };
+  unsentChecks.set(contactKey, check);
+  return check;
+}
+
+/** Removes and returns the oldest checks, as many as fit in one PING. */
+function takeBatch(unsentChecks: Map<string, Check>): Check[] {
+  const [firstBatch = []] = batchesOf(
+    limits.partsBytes,
+    unsentChecks,
+    ([, check]) => digestBytesOf(check),
+    MAX_COPIES_PER_BATCH,
+  );
+  for (const [contactKey] of firstBatch) unsentChecks.delete(contactKey);
+  return firstBatch.map(([, check]) => check);
+}
+
+function digestBytesOf({ copy }: Check): number {
+  return ID_LENGTH_BYTES + copy.contact.idBytes.length + DIGEST_HASH_BYTES;
+}

@@ -1,0 +1,565 @@
+// The registered contacts that a node knows: its own registrations, its replicas of other hosts' registrations,
+// and its cache. This file updates them when the node acts as a host or runs a find, and `replicas.ts` when it
+// acts as a holder. The contacts that describe nodes are in the routing table.
+
+import type { Refusal } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import { wallClock } from '../../../base/runtime/wall-clock.js';
+import { isRelayedOnly } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { canonicalJson } from '../../../base/wire/json.js';
+import { MAX_STAMP } from '../../../base/wire/layout.js';
+import { withTransportOf } from '../../arbitration/arbitrate.js';
+import { reportConflict } from '../../arbitration/conflict.js';
+import { ContactCache } from './contact-cache.js';
+import {
+  asConfirmed,
+  asMerge,
+  asUnconfirmed,
+  type Copy,
+  type HostCopy,
+  isSameHost,
+  lifetimeMsOf,
+  NO_STAMP,
+  unconfirmedCopy,
+} from './copy.js';
+import { DeadHosts } from './dead-hosts.js';
+import type { ContactsDeps, RecomputeOptions } from './deps.js';
+import { HeldContacts } from './held-contacts.js';
+import { LocalRegistrations } from './local-registrations.js';
+import { Replicas } from './replicas.js';
+import { Screening } from './screening.js';
+import { TakenOver } from './taken-over.js';
+import { Values } from './values.js';
+
+/** Options for a new registration's stamp: the number that orders the registrations of an id. */
+export interface StampOptions {
+  /** Orders the new registration after the registration whose `stamp` is this number. */
+  readonly afterStamp?: number;
+  /** Whether the new version keeps the old one's `stamp`, and so its place among the id's registrations. */
+  readonly keepsStamp?: boolean;
+}
+
+export class Contacts {
+  readonly registrations: LocalRegistrations;
+  readonly held: HeldContacts;
+  readonly cache: ContactCache;
+  readonly values: Values;
+  readonly screening: Screening;
+  readonly replicas: Replicas;
+  readonly deadHosts = new DeadHosts();
+  readonly takenOver = new TakenOver();
+  readonly #deps: ContactsDeps;
+  readonly #now: () => number;
+  // This node's registrations that a holder has refused because another key pair owns the signed id.
+  readonly #ownedByOtherKey = new WeakSet<EncodedContact>();
+
+  constructor(deps: ContactsDeps) {
+    const { runtime } = deps.options;
+    this.#deps = deps;
+    this.#now = () => runtime.now();
+    this.registrations = new LocalRegistrations(this.#now, wallClock(runtime));
+    this.held = new HeldContacts(deps.self.contact.key, this.#now, deps.options.heldBytes);
+    this.held.onEvicted = () => deps.dispatcher.onStoreFull?.();
+    this.held.isHosted = (id) => this.registrations.has(id);
+    this.cache = new ContactCache(this.#now);
+    this.values = new Values(deps);
+    this.screening = new Screening(deps, this);
+    this.replicas = new Replicas(deps, this);
+  }
+
+  // Queries
+
+  /**
+   * For an id that this node has registered: the contact that has beaten ours, or else ours. For this node's own
+   * id: the node's contact.
+   */
+  hostedContact(id: ContactId): EncodedContact | undefined {
+    const node = this.#deps.self.contact;
+    if (id === node.id) return node;
+    return this.livingRival(id)?.contact ?? this.registrations.get(id);
+  }
+
+  /** The contact or merge that has beaten this node's registration of the id, unless it is known to have ended. */
+  livingRival(id: ContactId): Copy | undefined {
+    const rival = this.registrations.rival(id);
+    if (rival === undefined) return undefined;
+    return this.screening.staleness(rival) === 'ended' ? undefined : rival;
+  }
+
+  /** This node's own contact or its registration of the id, as a copy that is confirmed as of now. */
+  ownCopy(id: ContactId): HostCopy | undefined {
+    const node = this.#deps.self.contact;
+    const contact = id === node.id ? node : this.registrations.get(id);
+    if (contact === undefined) return undefined;
+    const now = this.#now();
+    const expiresAt = now + lifetimeMsOf(contact);
+    const { stamp = NO_STAMP, leaseMs } = contact;
+    return { contact, expiresAt, status: 'confirmed', seenAt: now, stamp, host: node.id, leaseMs };
+  }
+
+  /**
+   * The copies that the arbiter decides among: this node's registration of the id, the replicas that it holds,
+   * and the contact that has beaten its registration.
+   */
+  copiesOf(id: ContactId): readonly Copy[] {
+    const ownCopy = this.ownCopy(id);
+    const heldCopies = this.held.copiesOf(id);
+    if (ownCopy === undefined) return this.screening.withoutEnded(id, heldCopies);
+    return [ownCopy, ...this.screening.withoutEnded(id, this.#withRival(id, heldCopies))];
+  }
+
+  /** Adds the contact that has beaten our registration, unless it is among the copies already. */
+  #withRival(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
+    const rival = this.registrations.rival(id);
+    if (rival === undefined || copies.some(({ contact }) => contact.equals(rival.contact))) return copies;
+    return [...copies, asUnconfirmed(rival)];
+  }
+
+  /** The replicas that are hidden from finds only because a cluster has declared their unresponsive hosts dead. */
+  presumedDeadCopiesOf(id: ContactId): readonly Copy[] {
+    if (this.deadHosts.size === 0) return [];
+    return this.held.copiesOf(id).filter((copy) => this.isPresumedDead(copy));
+  }
+
+  /** This node's registration of the id, unless the id's owner has signed a later version. */
+  activeRegistration(id: ContactId): EncodedContact | undefined {
+    const registration = this.registrations.get(id);
+    if (registration === undefined || !this.#deps.admission?.isSigned(id)) return registration;
+    const hasLaterVersion = this.screening.refusalOf(registration)?.code === 'STALE_SEQ';
+    return hasLaterVersion ? undefined : registration;
+  }
+
+  /** Whether the copy's host has been declared dead but may still run, and no claim has taken the id over. */
+  isPresumedDead(copy: Copy): boolean {
+    if (copy.isMerge) return false;
+    // `deadHosts.mayRun` is false for a host that is known to have exited, or that a new process has replaced. If
+    // the copy is a claim with a lease, we ignore that, because the old process may keep running until its lease
+    // ends.
+    const mayRun = copy.leaseMs
+      ? this.deadHosts.hasHostOf(copy.contact)
+      : this.deadHosts.mayRun(copy.contact);
+    return mayRun && this.takenOver.find(copy) === undefined;
+  }
+
+  /**
+   * Hides an agent's restart from watchers. While the agent that hosts the id restarts, `findResult` has no
+   * contact from a responsive host, so this returns the contact in the cluster's list. Otherwise it returns
+   * `findResult`.
+   */
+  orListedDuringRestart(id: ContactId, findResult: Copy | undefined): Copy | undefined {
+    const hasResponsiveHost = findResult !== undefined && findResult.silent !== 'host';
+    if (hasResponsiveHost) return findResult;
+    const { extensions } = this.#deps;
+    const isReservedForAbsentHost = extensions?.reservedForAbsentHost(id) !== undefined;
+    const listedContact = isReservedForAbsentHost ? extensions.find(id) : undefined;
+    if (listedContact === undefined) return findResult;
+    return asConfirmed(unconfirmedCopy(listedContact, this.#now() + limits.cacheMs), this.#now());
+  }
+
+  /** Whether this node is a member of a cluster, and has its list. */
+  get isClusterMember(): boolean {
+    return this.#deps.extensions?.hasListOf(this.#deps.self.contact.id) === true;
+  }
+
+  /** The arbiter's choice among all local copies of the id, confirmed or not. Falls back to the cache. */
+  bestKnown(id: ContactId): EncodedContact | undefined {
+    return this.bestKnownCopy(id)?.contact;
+  }
+
+  /** The best of the id's copies at this node, or else the cached one. Its host may have ended it. */
+  bestKnownCopy(id: ContactId): Copy | undefined {
+    return this.values.arbitrate(this.copiesOf(id)) ?? this.cache.get(id);
+  }
+
+  /** The last known winning contact of an id that this node has registered. */
+  registeredValue(id: ContactId): EncodedContact | undefined {
+    const ownCopy = this.ownCopy(id);
+    if (ownCopy === undefined) return this.hostedContact(id);
+    const cachedCopy = this.cache.get(id);
+    // Our registration in a set with leases has only our own members, so we merge it with the cached set, which
+    // has the other hosts' members.
+    if (cachedCopy !== undefined && this.#deps.arbitration.isLeasedSet(cachedCopy.contact))
+      return this.values.arbitrate([cachedCopy, ownCopy])?.contact;
+    return this.hostedContact(id);
+  }
+
+  /**
+   * Whether our losing contact would win if we registered it again, so that the arbiter saw it as the later one.
+   * False if it has not lost, or has only been merged with other contacts.
+   */
+  wouldWinLater(registration: EncodedContact): boolean {
+    const rival = this.registrations.rival(registration.id);
+    if (rival === undefined || rival.isMerge) return false;
+    return this.#deps.arbitration.decide(rival.contact, registration) === registration;
+  }
+
+  /** Whether `winner` is a merge that has only added data to our registration. A newer version would change nothing. */
+  leadsMerge(registration: EncodedContact, winner: EncodedContact): boolean {
+    const rival = this.registrations.rival(registration.id);
+    const isMerge = rival?.isMerge === true && rival.contact === winner;
+    return (
+      isMerge &&
+      this.#deps.arbitration.isSet(winner) &&
+      jsonWithoutData(winner) === jsonWithoutData(registration)
+    );
+  }
+
+  /**
+   * The newest known version of the id, even if it is withdrawn. A new registration must be newer than this.
+   *
+   * @param endedVersion A version whose registration has ended, which the caller knows and we may not store.
+   */
+  latestVersion(id: ContactId, endedVersion?: EncodedContact): EncodedContact | undefined {
+    const storedVersion = this.bestKnown(id) ?? this.held.tombstones.get(id);
+    const versionInCluster = this.#deps.extensions?.latest(id);
+    return this.#newerOf(this.#newerOf(endedVersion, versionInCluster), storedVersion);
+  }
+
+  /** The merge of a set that a find has returned with this node's own copies, and with the cluster's list. */
+  knownSet(id: ContactId, found: EncodedContact | undefined): EncodedContact | undefined {
+    const local = this.values.arbitrate(this.copiesOf(id))?.contact;
+    return this.#newerOf(this.#newerOf(found, local), this.#deps.extensions?.find(id));
+  }
+
+  #newerOf(a: EncodedContact | undefined, b: EncodedContact | undefined): EncodedContact | undefined {
+    if (a === undefined || b === undefined) return a ?? b;
+    return this.#deps.arbitration.decide(a, b);
+  }
+
+  /**
+   * The version that our next registration must beat: the current winner or the last withdrawn version (the
+   * tombstone), whichever is newer.
+   */
+  versionToBeat(registration: EncodedContact): EncodedContact | undefined {
+    const winner = this.registrations.rival(registration.id)?.contact;
+    const tombstone = this.held.tombstones.get(registration.id);
+    if (tombstone === undefined) return winner;
+    const isTombstoneNewest = this.isBlockedByTombstone(tombstone, winner ?? registration);
+    return isTombstoneNewest ? tombstone : winner;
+  }
+
+  /** Whether the contact is no newer than a version that has been withdrawn. */
+  isBlockedByTombstone(tombstone: EncodedContact, contact: EncodedContact): boolean {
+    return tombstone.equals(contact) || this.#deps.arbitration.decide(tombstone, contact) === tombstone;
+  }
+
+  // Calls from the application
+
+  /**
+   * Registers `contact`, which must parse, and records whether it beats other hosts' contacts for the id.
+   *
+   * @returns The registered contact. If this node had registered the id before, that is the arbiter's result for
+   *   the old and the new contact.
+   */
+  register(
+    contact: EncodedContact,
+    { afterStamp = NO_STAMP, keepsStamp = false }: StampOptions = {},
+  ): EncodedContact {
+    const { id } = contact;
+    this.#rememberListedOwner(id);
+    const previousWinner = this.bestKnownCopy(id);
+    // If the new contact has all elements of an undeclared set, only a stored merge still shows that the id is one.
+    if (previousWinner?.isMerge && !this.#deps.arbitration.isSet(contact))
+      this.replicas.storeMerge(previousWinner);
+    const previousRegistration = this.registrations.get(id);
+    const registration = withAddressOf(this.#versionToRegister(previousRegistration, contact), contact);
+    const latestStamp = Math.max(
+      previousRegistration?.stamp ?? NO_STAMP,
+      previousWinner?.stamp ?? NO_STAMP,
+      afterStamp,
+    );
+    const nextStamp = this.#stampAfter(latestStamp);
+    registration.stamp = keepsStamp ? previousRegistration?.stamp : nextStamp;
+    this.registrations.set(registration);
+    this.held.tombstones.forget(id);
+    this.cache.invalidate(id);
+    if (previousWinner === undefined) return registration;
+    this.#competeWithOtherHosts(id, previousWinner);
+    this.#keepMerge(id);
+    return registration;
+  }
+
+  /**
+   * Before we first register an id, caches the contact that the cluster lists for it. A signature on that contact
+   * may be our only evidence that someone else owns the id.
+   */
+  #rememberListedOwner(id: ContactId): void {
+    const { admission, extensions } = this.#deps;
+    const mayBeSigned = admission?.appliesTo(id);
+    if (!mayBeSigned || this.registrations.has(id)) return;
+    const listedContact = extensions?.find(id);
+    if (listedContact !== undefined) this.admitAndRemember(listedContact);
+  }
+
+  /**
+   * Lets the arbiter choose between our previous and our new contact. Emits `conflict` unless the new one wins.
+   */
+  #versionToRegister(previous: EncodedContact | undefined, contact: EncodedContact): EncodedContact {
+    const { arbitration } = this.#deps;
+    // In a set with leases, each registration lists all the members that its host adds, so nothing is merged.
+    if (arbitration.isLeasedSet(contact)) return contact;
+    if (previous !== undefined && arbitration.isLeasedSet(previous)) return contact;
+    const winner = arbitration.decide(previous, contact);
+    if (previous === undefined) return winner;
+    reportConflict(this.#deps, previous, contact, winner);
+    if (winner.isLarge || (winner !== contact && arbitration.hasNoRoomFor(winner, contact)))
+      this.#deps.dispatcher.onSetFull(contact.id);
+    return winner.isLarge ? previous : winner;
+  }
+
+  /** The number that orders a new registration: the current time, raised if necessary to exceed `latestStamp`. */
+  #stampAfter(latestStamp: number): number {
+    const now = Math.floor(wallClock(this.#deps.options.runtime));
+    return Math.min(Math.max(now, latestStamp + 1), MAX_STAMP);
+  }
+
+  /** Decides whether our new registration beats the contacts that other hosts have for the id. */
+  #competeWithOtherHosts(id: ContactId, previousWinner: Copy): void {
+    const ownCopy = this.ownCopy(id) as HostCopy;
+    // The new registration replaces any replicas from our own host.
+    const otherHostsCopies = this.held.copiesOf(id).filter((copy) => !isSameHost(copy, ownCopy));
+    this.held.set(id, otherHostsCopies);
+    this.replicas.doubtEarlierProcesses(ownCopy);
+    const isPreviousWinnerObsolete =
+      this.screening.staleness(previousWinner) === 'ended' || isSameHost(previousWinner, ownCopy);
+    this.recomputeWinner(id, isPreviousWinnerObsolete ? undefined : previousWinner);
+    // A host that is reachable only through relays may have no other holder to tell it that it has lost, so we
+    // tell it ourselves.
+    const relayedCopies = otherHostsCopies.filter((copy) => isRelayedOnly(copy.contact));
+    const hasWon = this.registrations.rival(id) === undefined;
+    if (hasWon) this.replicas.notifyLosers(relayedCopies, ownCopy);
+  }
+
+  /** Whether this node knows a newer version than `contact`, which the application wants to unregister. */
+  hasNewerVersion(contact: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    const known = this.bestKnownCopy(contact.id);
+    if (known === undefined) return false;
+    // A set contains our registration and has not beaten it, so only our own versions count.
+    const isContributor = this.registrations.has(contact.id) && (known.isMerge || arbitration.isSet(contact));
+    if (isContributor || arbitration.isLeasedSet(contact)) return this.hasNewerRegistration(contact);
+    // Our replicas may include a better contact whose host is dead. As a host, we know which contact has really won.
+    return arbitration.prefersStored(this.hostedContact(contact.id) ?? known.contact, contact);
+  }
+
+  /** Whether our registration is newer than `contact`, even if the arbiter merges their data. */
+  hasNewerRegistration(contact: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    const registration = this.registrations.get(contact.id);
+    if (registration === undefined) return false;
+    if (arbitration.prefersStored(registration, contact)) return true;
+    // The arbiter's result has the merged `data` of both versions, but its other fields come from the newer one.
+    // So ours is newer if the two differ in those fields, and the result has ours.
+    const preferredFields = jsonWithoutData(arbitration.decide(registration, contact));
+    const registeredFields = jsonWithoutData(registration);
+    const doVersionsDiffer = registeredFields !== jsonWithoutData(contact);
+    return doVersionsDiffer && registeredFields === preferredFields;
+  }
+
+  /**
+   * Ends this node's registration of the id.
+   *
+   * @param withdrawal The contact to keep as a tombstone, unless another contact has beaten ours.
+   */
+  release(id: ContactId, withdrawal: EncodedContact | undefined): void {
+    const { registrations, held, cache } = this;
+    const rival = registrations.rival(id);
+    const isOwnedByOtherKey = this.#ownedByOtherKey.has(registrations.get(id) as EncodedContact);
+    this.#keepMerge(id);
+    registrations.delete(id);
+    if (held.copiesOf(id).length === 0) held.delete(id);
+    cache.delete(id);
+    // If someone else owns the signed id, leave no tombstone: its signature would name us as the owner.
+    if (isOwnedByOtherKey) return;
+    if (withdrawal !== undefined && rival === undefined) held.tombstones.add(withdrawal);
+  }
+
+  /** Ends all registrations, and returns them. */
+  releaseAll(): Map<ContactId, EncodedContact> {
+    for (const id of this.registrations.ids()) this.#keepMerge(id);
+    return this.registrations.clear();
+  }
+
+  /** If we are also a holder of a set, stores its merge, so that all members outlive their registrations. */
+  #keepMerge(id: ContactId): void {
+    if (this.held.copiesOf(id).length === 0) return;
+    const value = this.bestKnownCopy(id);
+    if (value?.isMerge) this.replicas.storeMerge(value);
+  }
+
+  /** Replaces a registration with another version, bypassing the arbiter. */
+  replaceRegistration(registration: EncodedContact): void {
+    if (this.registrations.has(registration.id)) this.registrations.set(registration);
+  }
+
+  /** Makes this node's registration the winner again, by forgetting the contact that beat it. */
+  reinstate(id: ContactId): void {
+    this.registrations.apply(id, { type: 'ranked', rival: undefined });
+  }
+
+  /** Drops the id's cached result because it may be wrong. The next find then cannot use the cache. */
+  dropCached(id: ContactId): void {
+    this.cache.delete(id);
+  }
+
+  // Host events and expiry
+
+  onHostAnswered(node: EncodedContact): void {
+    this.deadHosts.delete(node);
+  }
+
+  /** Called when the node leaves the routing table. It may still be running. */
+  onHostLeft(node: EncodedContact): void {
+    this.cache.forgetHost(node);
+  }
+
+  /**
+   * Called when the cluster declares the node dead. Local registrations that had lost to that node's contacts win
+   * again.
+   *
+   * @param mayRun Whether the node is merely unresponsive, and could still be running.
+   */
+  onHostDied(node: EncodedContact, mayRun = false): void {
+    this.onHostLeft(node);
+    this.deadHosts.add(node, mayRun);
+    const isDead = ({ contact, isMerge }: Copy) => !isMerge && this.deadHosts.hasHostOf(contact);
+    for (const id of this.registrations.rivalledBy(isDead)) this.reinstate(id);
+  }
+
+  dropExpired(): void {
+    this.held.dropExpired();
+    this.cache.dropExpired();
+  }
+
+  // Responses from other nodes
+
+  /** Records that the holders acknowledged the announce that was sent at `sentAt`. */
+  onAnnounceAcked(id: ContactId, sentAt: number): void {
+    this.registrations.onAnnounced(id, sentAt);
+  }
+
+  /** Caches a definite "not found". */
+  cacheNotFound(id: ContactId): void {
+    this.cache.setNotFound(id);
+  }
+
+  /**
+   * Caches the result of a find. If we hold the id, also stores a merged result with our replicas. If we have
+   * registered the id, records whether the result beats our contact.
+   */
+  recordFound(result: Copy): void {
+    const { id } = result.contact;
+    const couldChangeSoon = this.values.isSet(result) || result.silent !== undefined;
+    this.cache.set(result, couldChangeSoon ? limits.setMs : limits.cacheMs);
+    if (result.isMerge) this.replicas.storeMerge(result);
+    const hasResponsiveHost = result.silent !== 'host';
+    if (this.registrations.has(id) && hasResponsiveHost) this.#recordWinner(result, 'unconfirmed');
+  }
+
+  /**
+   * Validates a contact, and caches it as unconfirmed. Finds do not return it unchecked, but it tells us the id's
+   * version and owner. Returns a Refusal, and caches nothing, if the contact is rejected.
+   */
+  admitAndRemember(contact: EncodedContact): Refusal | undefined {
+    const refusal = this.screening.refusalOf(contact);
+    if (refusal !== undefined) return refusal;
+    const isCached = this.cache.get(contact.id)?.contact.equals(contact);
+    if (!isCached) this.#cacheUnconfirmed(unconfirmedCopy(contact, this.#now() + limits.cacheMs));
+    return undefined;
+  }
+
+  /**
+   * Records a conflicting contact that a holder returned in response to our announce. Returns a Refusal if that
+   * contact is rejected. Records nothing if we no longer have the id registered.
+   */
+  recordConflict(copy: Copy, from: EncodedContact): Refusal | undefined {
+    const { contact } = copy;
+    const refusal = this.screening.refusalOf(contact, { from });
+    const ownCopy = this.ownCopy(contact.id);
+    if (refusal !== undefined || ownCopy === undefined) return refusal;
+    const { arbitration } = this.#deps;
+    // The hosts of a set with leases each add their own members, so there is no winner to choose.
+    if (arbitration.isLeasedSet(ownCopy.contact) || arbitration.isLeasedSet(contact))
+      this.#cacheUnconfirmed(copy);
+    else if (!this.#isHarmlessLeftover(copy, ownCopy))
+      this.recomputeWinner(contact.id, copy, { includesPreviousWinner: true });
+    return undefined;
+  }
+
+  /**
+   * Whether `copy` is an earlier registration of ours that does not beat `ownCopy`. One that wins is not harmless:
+   * we must remember it, so that our next version can beat it.
+   */
+  #isHarmlessLeftover(copy: Copy, ownCopy: HostCopy): boolean {
+    return isSameHost(copy, ownCopy) && this.values.arbitrate([ownCopy, copy]) !== copy;
+  }
+
+  /** Records that a holder refused our registration because another key pair owns the signed id. */
+  markOwnedByOtherKey(registration: EncodedContact): void {
+    this.#ownedByOtherKey.add(registration);
+  }
+
+  /**
+   * Called when a holder refuses our announce and returns `contact`, a withdrawn version of the id. Stores that
+   * version as a tombstone, unless this node already has an equal or newer one. Returns a Refusal if `contact` is
+   * rejected.
+   */
+  recordTombstone(contact: EncodedContact, from?: EncodedContact): Refusal | undefined {
+    const refusal = this.screening.refusalOf(contact, { from, isWithdrawal: true });
+    if (refusal !== undefined) return refusal;
+    const tombstone = this.held.tombstones.get(contact.id);
+    if (tombstone === undefined || !this.isBlockedByTombstone(tombstone, contact))
+      this.held.tombstones.add(contact);
+    return undefined;
+  }
+
+  /**
+   * Records anew whether our registration of the id wins against the replicas that we hold and `newCopy`. Does
+   * nothing for a set with leases, whose hosts do not compete.
+   */
+  recomputeWinner(id: ContactId, newCopy?: Copy, options?: RecomputeOptions): void {
+    const ownCopy = this.ownCopy(id);
+    if (ownCopy === undefined || this.#deps.arbitration.isLeasedSet(ownCopy.contact)) return;
+    const previousWinner = options?.includesPreviousWinner ? this.registrations.rival(id) : undefined;
+    const heldCopies = this.screening.withoutEnded(id, this.held.copiesOf(id));
+    const candidates = [...heldCopies, previousWinner, newCopy, ownCopy].filter((copy) => copy !== undefined);
+    const winner = this.values.arbitrate(candidates) as Copy;
+    const isWinnerConfirmed =
+      options?.isConfirmed === true && winner.contact.equals((newCopy as Copy).contact);
+    this.#recordWinner(winner, isWinnerConfirmed ? 'confirmed' : 'unconfirmed');
+  }
+
+  /** Records whether `winner` has beaten our registration. If so, the application may get a `displaced` event. */
+  #recordWinner(winner: Copy, status: 'confirmed' | 'unconfirmed'): void {
+    const { arbitration, dispatcher } = this.#deps;
+    const { id } = winner.contact;
+    const registration = this.registrations.get(id);
+    if (registration === undefined || arbitration.isLeasedSet(registration)) return;
+    // Do not store a set with leases as the winner. Its members leave with their hosts, but would stay here.
+    const hasBeatenOurs = !winner.contact.equals(registration) && !arbitration.isLeasedSet(winner.contact);
+    // A cluster's list does not say which of its contacts are merges.
+    const rival = winner.contact.isLarge ? asMerge(winner) : winner;
+    this.registrations.apply(id, { type: 'ranked', rival: hasBeatenOurs ? rival : undefined });
+    dispatcher.onRanked(id, status === 'confirmed');
+  }
+
+  /** Caches the arbiter's result for `copy` and the cached copy. A find must confirm that result before use. */
+  #cacheUnconfirmed(copy: Copy): void {
+    const cachedCopy = this.cache.get(copy.contact.id);
+    const result = cachedCopy === undefined ? copy : (this.values.arbitrate([cachedCopy, copy]) as Copy);
+    this.cache.set(asUnconfirmed(result), limits.cacheMs);
+  }
+}
+
+/** Restores the original's address if the arbiter has dropped it. Holders need it to confirm the contact. */
+function withAddressOf(result: EncodedContact, original: EncodedContact): EncodedContact {
+  if (result === original) return result;
+  const hasLostAddress = result.addresses.length === 0 && original.addresses.length > 0;
+  return hasLostAddress ? withTransportOf(result, original) : result;
+}
+
+function jsonWithoutData({ contact }: EncodedContact): string | Refusal {
+  return canonicalJson({ ...contact, data: null });
+}

@@ -1,0 +1,78 @@
+// What `Contacts` needs from the rest of the node, and the stores that its parts share.
+
+import type { Staleness } from '../../../base/contracts/extension.js';
+import type { Runtime } from '../../../base/contracts/runtime.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import type { Key } from '../../../base/id/key.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Admission } from '../../arbitration/admission.js';
+import type { Arbitration } from '../../arbitration/arbitrate.js';
+import type { Conflict, Equivocation } from '../../arbitration/conflict.js';
+import type { ContactCache } from './contact-cache.js';
+import type { HostCopy } from './copy.js';
+import type { DeadHosts } from './dead-hosts.js';
+import type { HeldContacts } from './held-contacts.js';
+import type { LocalRegistrations } from './local-registrations.js';
+import type { TakenOver } from './taken-over.js';
+import type { Values } from './values.js';
+
+/** What the stores tell the parts above them. They call none of those parts themselves. */
+export interface ContactEvents {
+  /** The arbiter has decided anew about one of our registrations. `isConfirmed`: the winner's host has just confirmed it. */
+  onRanked(id: ContactId, isConfirmed: boolean): void;
+  /** Another host has announced a contact that loses to our registration. */
+  onChallenged(id: ContactId): void;
+  /** Another host's contact has lost. If that host does not learn so within `afterMs`, it must be told. */
+  onOutranked(loser: HostCopy, afterMs?: number): void;
+  /** A newer process uses the key of this copy's host. */
+  onKeyReused(earlier: HostCopy): void;
+  /** This node's own part of a set has no room for what the application has added. */
+  onSetFull(id: ContactId): void;
+  /** This node has stored a set without leases, which may have grown. */
+  onSetStored?(id: ContactId): void;
+  /** This node has dropped other hosts' contacts for lack of room. */
+  onStoreFull?(): void;
+}
+
+export interface ContactsDeps {
+  readonly options: {
+    readonly runtime: Pick<Runtime, 'now' | 'wallClock' | 'randomBytes'>;
+    readonly heldBytes?: number;
+  };
+  readonly self: { readonly contact: EncodedContact };
+  readonly arbitration: Arbitration;
+  /** Screens each remote contact before the arbiter sees it. Default: all are admitted. */
+  readonly admission?: Admission | undefined;
+  /** The extensions that know contacts, such as the cluster list. */
+  readonly extensions?: {
+    readonly isEmpty: boolean;
+    find(id: ContactId): EncodedContact | undefined;
+    latest(id: ContactId): EncodedContact | undefined;
+    stalenessOf(copy: EncodedContact): Staleness | undefined;
+    reservedForAbsentHost(id: ContactId): EncodedContact | undefined;
+    hasListOf(node: ContactId): boolean;
+  };
+  readonly reports: {
+    emitAndCount(name: 'conflict', conflict: Conflict): void;
+    emitAndCount(name: 'equivocation', equivocation: Equivocation): void;
+  };
+  readonly dispatcher: ContactEvents;
+  readonly alarms?: { readonly isCatchingUp: boolean };
+  readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
+}
+
+export interface ContactStores {
+  readonly registrations: LocalRegistrations;
+  readonly held: HeldContacts;
+  readonly cache: ContactCache;
+  readonly deadHosts: DeadHosts;
+  readonly takenOver: TakenOver;
+  readonly values: Values;
+}
+
+export interface RecomputeOptions {
+  /** Whether the arbiter also considers the contact that last beat our registration. Default false. */
+  readonly includesPreviousWinner?: boolean;
+  /** Whether the newly arrived contact has just been announced or confirmed by its host. Default false. */
+  readonly isConfirmed?: boolean;
+}

@@ -1,0 +1,182 @@
+// Filters contacts from other nodes. Both the arbiter's admission function and the extensions can veto one.
+
+import type { Verdict } from '../../../base/contracts/arbiter.js';
+import type { Staleness } from '../../../base/contracts/extension.js';
+import { Refusal } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import { haveSameAddresses } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Circumstances } from '../../arbitration/admission.js';
+import { reportConflict } from '../../arbitration/conflict.js';
+import { asConfirmed, asUnconfirmed, type Copy, lifetimeMsOf, unconfirmedCopy } from './copy.js';
+import type { ContactStores, ContactsDeps } from './deps.js';
+
+/** How a contact reached this node. */
+interface Arrival extends Partial<Omit<Circumstances, 'from'>> {
+  readonly from?: EncodedContact | undefined;
+  /** The version to compare the contact with, if this node stores none. */
+  readonly known?: EncodedContact | undefined;
+}
+
+/**
+ * After a host adds elements to a set-valued contact, gossip brings them to every cluster member within this
+ * time.
+ */
+const GOSSIP_SPREAD_MS = 5_000;
+const ADMITTED_UNSIGNED: Verdict = Object.freeze({ isVouched: false });
+
+export class Screening {
+  readonly #deps: ContactsDeps;
+  readonly #stores: ContactStores;
+
+  constructor(deps: ContactsDeps, stores: ContactStores) {
+    this.#deps = deps;
+    this.#stores = stores;
+  }
+
+  /**
+   * Asks the user's `arbiterAdmission` function whether to accept the contact. Returns a Refusal if not, or if the
+   * contact does not parse. Emits an event if the contact's signature conflicts with a version that we know.
+   */
+  verdictOn(contact: EncodedContact, arrival: Arrival): Verdict | Refusal {
+    const parsed = contact.parse();
+    if (parsed instanceof Refusal) return parsed;
+    const { admission, arbitration, self } = this.#deps;
+    const tooLarge = contact.isLarge && arbitration.largeSets.refusalOf(contact);
+    if (tooLarge) return tooLarge;
+    if (!admission?.appliesTo(contact.id) || contact.id === self.contact.id) return ADMITTED_UNSIGNED;
+    const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = arrival;
+    const knownVersion = this.#versionShowingOwner(contact.id) ?? arrival.known;
+    const verdict = admission.ask(contact, {
+      known: knownVersion,
+      isWithdrawal,
+      isAnnounced,
+      isFromHost,
+      from: from?.id,
+    });
+    if (knownVersion === undefined) return verdict;
+    this.#reportSignatureConflict(verdict, knownVersion, contact);
+    // The admission check has parsed the stored version. Free that JSON, or announces that we refuse could still
+    // make every stored contact take more memory.
+    knownVersion.forgetParsed();
+    return verdict;
+  }
+
+  /** Why a contact from another node must be rejected, or `undefined` if it is acceptable. */
+  refusalOf(contact: EncodedContact, arrival: Arrival = {}): Refusal | undefined {
+    const verdict = this.verdictOn(contact, arrival);
+    return verdict instanceof Refusal ? verdict : undefined;
+  }
+
+  /**
+   * The refusal that holders would give our next version of a signed id, given the id's current version. We may never
+   * publish that version, but the admission function remembers one that passes. So it is called only if the arbiter
+   * prefers the current version.
+   */
+  refusalOfOwn(nextVersion: EncodedContact, currentVersion: EncodedContact): Refusal | undefined {
+    const { admission, arbitration } = this.#deps;
+    const isRefusalLikely =
+      admission?.isSigned(nextVersion.id) && arbitration.prefersStored(currentVersion, nextVersion);
+    return isRefusalLikely ? this.refusalOf(nextVersion, { known: currentVersion }) : undefined;
+  }
+
+  /**
+   * Returns `ended` if the copy's host is dead or has lost the id to a claim. Otherwise the cluster, or another
+   * plugin, may report the copy as `ended` or `doubtful`. `undefined` means that the copy seems current.
+   *
+   * A `gSet` without leases outlives its hosts, so neither their death nor their health ends a part of it. As outside a
+   * cluster, the part lasts until it expires, or its host withdraws or denies it.
+   */
+  staleness(copy: Copy): Staleness | undefined {
+    const { deadHosts, takenOver } = this.#stores;
+    // A merge of several contacts has no single host that could have died or lost the id.
+    if (copy.isMerge) return undefined;
+    if (takenOver.find(copy) !== undefined) return 'ended';
+    const { contact } = copy;
+    if (this.#deps.arbitration.outlivesHost(contact)) return undefined;
+    return deadHosts.hasHostOf(contact) ? 'ended' : this.#stalenessFromExtensions(contact);
+  }
+
+  /**
+   * Drops the copies that have ended or that the cluster's list makes redundant, and adds the listed contact in
+   * their place. Marks the copies that may have ended as unconfirmed.
+   */
+  withoutEnded(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
+    const { extensions, options } = this.#deps;
+    const { deadHosts, takenOver } = this.#stores;
+    const hasExtensions = extensions !== undefined && !extensions.isEmpty;
+    if (!hasExtensions && deadHosts.size === 0 && takenOver.size === 0) return copies;
+    const now = options.runtime.now();
+    const remainingCopies = copies.flatMap((copy) => {
+      if (this.#isCoveredByClusterList(copy, now)) return [];
+      const staleness = this.staleness(copy);
+      if (staleness === 'ended') return [];
+      return staleness === 'doubtful' ? asUnconfirmed(copy) : copy;
+    });
+    if (remainingCopies.length === copies.length) return remainingCopies;
+    return this.#withListedContact(id, remainingCopies, now);
+  }
+
+  #reportSignatureConflict(
+    verdict: Verdict | Refusal,
+    incumbent: EncodedContact,
+    candidate: EncodedContact,
+  ): void {
+    if (verdict instanceof Refusal) {
+      // Two key pairs have signed the id, and this node cannot tell which of them owns it.
+      if (verdict.code === 'ID_KEY_MISMATCH') reportConflict(this.#deps, incumbent, candidate);
+    } else if (verdict.isEquivocal) {
+      // The owner has signed two different contacts, and neither is newer.
+      this.#deps.reports.emitAndCount('equivocation', {
+        incumbent: incumbent.contact,
+        candidate: candidate.contact,
+      });
+    }
+  }
+
+  /** Asks the node's plugins (`extensions`), such as the cluster, whether the contact is out of date. */
+  #stalenessFromExtensions(contact: EncodedContact): Staleness | undefined {
+    const { extensions, arbitration, self } = this.#deps;
+    if (extensions === undefined || extensions.isEmpty || arbitration.isLeasedSet(contact)) return undefined;
+    const staleness = extensions.stalenessOf(contact);
+    if (staleness === undefined) return undefined;
+    if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
+    // The contact has this node's address, so our own registrations show whether it is current.
+    const isRegistered = this.#stores.registrations.get(contact.id)?.equals(contact);
+    return isRegistered ? undefined : 'ended';
+  }
+
+  /**
+   * Whether the copy is redundant, because the cluster's list covers it. That is so if it belongs to a set with
+   * leases, its host is in the cluster, and gossip has had time to spread what the host added.
+   */
+  #isCoveredByClusterList({ contact, host, expiresAt }: Copy, now: number): boolean {
+    const { extensions, arbitration } = this.#deps;
+    if (!host) return false;
+    const announcedAt = expiresAt - lifetimeMsOf(contact);
+    if (now < announcedAt + GOSSIP_SPREAD_MS) return false;
+    const isHostInCluster = extensions?.hasListOf(host) ?? false;
+    return isHostInCluster && arbitration.isLeasedSet(contact);
+  }
+
+  /** Adds the contact that an extension, such as the cluster list, has for the id. */
+  #withListedContact(id: ContactId, copies: readonly Copy[], now: number): readonly Copy[] {
+    const contact = this.#deps.extensions?.find(id);
+    if (contact === undefined || copies.some((copy) => copy.contact.equals(contact))) return copies;
+    const listedCopy = asConfirmed(unconfirmedCopy(contact, now + limits.cacheMs), now);
+    const isTakenOver = this.#stores.takenOver.find(listedCopy) !== undefined;
+    return isTakenOver ? copies : [...copies, listedCopy];
+  }
+
+  /** Any stored version of a signed id, even a withdrawn one. Its signature shows which key pair owns the id. */
+  #versionShowingOwner(id: ContactId): EncodedContact | undefined {
+    const { registrations, held, cache, values } = this.#stores;
+    return (
+      registrations.winningContact(id) ??
+      values.arbitrate(held.copiesOf(id))?.contact ??
+      cache.get(id)?.contact ??
+      held.tombstones.get(id)
+    );
+  }
+}

@@ -1,0 +1,236 @@
+// The value of an id is the arbiter's result for the copies of its hosts. All nodes give the copies to the
+// arbiter in one order, so they agree even if the arbiter lets the candidate win a tie.
+
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { isSameJson } from '../../../base/wire/json.js';
+import type { Arbitration } from '../../arbitration/arbitrate.js';
+import { type Copy, isHostCopy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
+
+export interface ValuesDeps {
+  readonly arbitration: Pick<
+    Arbitration,
+    'decide' | 'isLeasedSet' | 'isSet' | 'mayBeSet' | 'isKnownToMerge' | 'hasNoRoomFor' | 'areTooLargeToMerge'
+  >;
+  readonly admission?: { isSigned(id: string): boolean } | undefined;
+}
+
+/** A memoized result of the arbiter, with the bytes of its inputs. */
+interface Memo {
+  readonly inputs: readonly Uint8Array[];
+  readonly result: EncodedContact;
+}
+
+export class Values {
+  readonly #deps: ValuesDeps;
+  // Caches the arbiter's results, because a large set takes milliseconds to merge. The key is the first input's
+  // byte array, so an entry is garbage-collected with that input.
+  readonly #memos = new WeakMap<Uint8Array, Memo>();
+  // For each stored merged contact, the contacts that it already includes. All are identified by their byte
+  // arrays, so an entry is garbage-collected with the merged contact.
+  readonly #inputsOfMerge = new WeakMap<Uint8Array, readonly Uint8Array[]>();
+
+  constructor(deps: ValuesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Applies the arbiter to the copies of one id. Returns the winner, or a new copy that merges them. */
+  arbitrate(copies: readonly Copy[]): Copy | undefined {
+    if (copies.length <= 1) return copies[0];
+    const sortedCopies = this.#withoutRedundantMerges(copies).toSorted(byRegistrationOrder);
+    const contact = this.#decideMemoized(sortedCopies.map((copy) => copy.contact));
+    const isLeasedSet = this.#deps.arbitration.isLeasedSet(contact);
+    const isWinner = (copy: Copy) => !copy.isMerge && copy.contact.equals(contact);
+    const winner = contact.isLarge ? undefined : sortedCopies.findLast(isWinner);
+    if (winner !== undefined && !this.#isSetOfSeveralHosts(winner, copies)) return winner;
+    const expiries = copies.map(({ expiresAt }) => expiresAt);
+    return {
+      contact,
+      // In a set with leases, members expire with their host's copy, so the first expiry outdates the result.
+      expiresAt: isLeasedSet ? Math.min(...expiries) : Math.max(...expiries),
+      ...weakestStatusOf(copies),
+      stamp: NO_STAMP,
+      isMerge: true,
+      silent: copies.some(({ silent }) => silent !== undefined) ? 'parts' : undefined,
+    };
+  }
+
+  /**
+   * Applies the arbiter, but prefers the copies whose hosts respond.
+   *
+   * @param responsiveCopies The copies whose hosts respond.
+   * @param silentCopies The copies whose hosts do not.
+   * @param aliveOnly Whether to leave the members of unresponsive hosts out of a set with leases.
+   */
+  arbitrateWithSilent(
+    responsiveCopies: readonly Copy[],
+    silentCopies: readonly Copy[],
+    aliveOnly: boolean,
+  ): Copy | undefined {
+    const bestOfAll = this.arbitrate([...responsiveCopies, ...silentCopies]);
+    if (bestOfAll === undefined || silentCopies.length === 0) return bestOfAll;
+    if (this.#winsDespiteSilentHost(bestOfAll, responsiveCopies, silentCopies))
+      return { ...bestOfAll, silent: 'host' };
+    // The members that an unresponsive host has added stay in a set: with leases, until its registration expires.
+    const isLeased = this.#deps.arbitration.isLeasedSet(bestOfAll.contact);
+    if (isLeased ? aliveOnly : !bestOfAll.isMerge) return this.arbitrate(responsiveCopies);
+    // The unresponsive hosts' old confirmations would make the whole set look stale. So the set takes its status
+    // and confirmation time from the responsive hosts alone.
+    const isIncomplete = isLeased || responsiveCopies.some(({ silent }) => silent !== undefined);
+    return { ...bestOfAll, ...weakestStatusOf(responsiveCopies), silent: isIncomplete ? 'parts' : undefined };
+  }
+
+  /** Keeps only each host's latest version. */
+  latestPerHost(copies: readonly Copy[]): readonly Copy[] {
+    if (copies.length <= 1) return copies;
+    // Signed contacts are ordered by their owner's sequence number, not by `stamp` (the time of registration). So
+    // we keep them all, and leave the choice to the arbiter.
+    if (this.#deps.admission?.isSigned((copies[0] as Copy).contact.id)) return copies;
+    return copies.filter(
+      (copy) => !copies.some((other) => other.stamp > copy.stamp && isSameHost(other, copy)),
+    );
+  }
+
+  /** Whether the copy is a merge or a set, and so can combine several hosts' data. */
+  isSet({ contact, isMerge }: Copy): boolean {
+    return isMerge === true || this.#deps.arbitration.isSet(contact);
+  }
+
+  /** Whether the copy may be only a part of its id's value, so that one holder's response is not enough. */
+  mayBeSet({ contact, isMerge }: Copy): boolean {
+    return isMerge === true || this.#deps.arbitration.mayBeSet(contact);
+  }
+
+  /** Whether the copies make up a set without leases, whose elements outlast the processes that added them. */
+  isGrowOnlySet(copies: readonly Copy[]): boolean {
+    const { arbitration } = this.#deps;
+    if (!copies.some((copy) => this.mayBeSet(copy))) return false;
+    const value = this.arbitrate(copies) as Copy;
+    return this.isSet(value) && !arbitration.isLeasedSet(value.contact);
+  }
+
+  /** Whether only one of two versions of a set can be kept, because their merge would exceed the size of a contact. */
+  excludeEachOther(a: Copy, b: Copy): boolean {
+    return this.#deps.arbitration.areTooLargeToMerge(a.contact, b.contact);
+  }
+
+  /** The copy that the arbiter ranks last. `undefined` if it merges the copies. */
+  worstOf(copies: readonly Copy[]): Copy | undefined {
+    if (this.arbitrate(copies)?.isMerge) return undefined;
+    return copies.reduce((worst, copy) => (this.arbitrate([worst, copy]) === worst ? copy : worst));
+  }
+
+  /** Records that `copies[0]` is the merge of the other copies, so that they are not merged into it again. */
+  onMergeStored(copies: readonly Copy[]): void {
+    const merge = copies[0];
+    if (!merge?.isMerge) return;
+    const inputs = copies.map(({ contact }) => contact.bytes);
+    this.#inputsOfMerge.set(merge.contact.bytes, inputs);
+  }
+
+  /**
+   * A new holder first merges only the hosts' current copies, which may have elements that a full set has refused. If
+   * that merge and the full set exclude each other, the full set must win: nothing else has the elements of exited hosts.
+   */
+  #withoutRedundantMerges(copies: readonly Copy[]): readonly Copy[] {
+    const [first, ...others] = copies.filter(({ isMerge }) => isMerge);
+    if (!others.some((other) => this.excludeEachOther(first as Copy, other))) return copies;
+    const needed = copies.filter((copy) => !copy.isMerge || this.#hasMoreThanHosts(copy, copies));
+    return needed.some(({ isMerge }) => isMerge) ? needed : copies;
+  }
+
+  /** Whether the merge has elements that none of the hosts' copies has. */
+  #hasMoreThanHosts(merge: Copy, copies: readonly Copy[]): boolean {
+    const ofHosts = this.arbitrate(
+      copies.filter((copy) => isHostCopy(copy) && !this.excludeEachOther(merge, copy)),
+    );
+    if (ofHosts === undefined || this.excludeEachOther(ofHosts, merge)) return true;
+    const together = this.#deps.arbitration.decide(ofHosts.contact, merge.contact);
+    return !isSameJson(together.contact.data, ofHosts.contact.contact.data);
+  }
+
+  /** A set that several hosts add to has no single winner, even if one host's copy has all the members. */
+  #isSetOfSeveralHosts(bestCopy: Copy, copies: readonly Copy[]): boolean {
+    if (this.isSet(bestCopy)) return copies.some((copy) => !isSameHost(copy, bestCopy));
+    // An id that has merged stays a set. Any peer can label a contact as merged, so our own arbiter must have merged too.
+    const { arbitration } = this.#deps;
+    const hasMerged = copies.some(({ isMerge }) => isMerge) && arbitration.isKnownToMerge(bestCopy.contact);
+    return hasMerged && this.mayBeSet(bestCopy);
+  }
+
+  /** Whether the arbiter's choice stands although it comes from an unresponsive host. */
+  #winsDespiteSilentHost(
+    bestCopy: Copy,
+    responsiveCopies: readonly Copy[],
+    silentCopies: readonly Copy[],
+  ): boolean {
+    const isSigned = this.#deps.admission?.isSigned(bestCopy.contact.id) === true;
+    if (responsiveCopies.length === 0) return true;
+    if (!isSigned) return false;
+    // The owner's latest signed version wins even if only unresponsive hosts have it.
+    const hasResponsiveHost = responsiveCopies.some(({ contact }) => contact.equals(bestCopy.contact));
+    return !hasResponsiveHost && silentCopies.includes(bestCopy);
+  }
+
+  /** The arbiter's result for the sorted contacts. It is cached if there are more than two. */
+  #decideMemoized(contacts: readonly EncodedContact[]): EncodedContact {
+    const inputs = contacts.map(({ bytes }) => bytes);
+    const [first] = inputs as [Uint8Array];
+    const memo = this.#memos.get(first);
+    if (memo !== undefined && hasSameInputs(memo, inputs)) return memo.result;
+    const result = this.#extendStoredMerge(contacts) ?? this.#mergeInHalves(contacts);
+    if (inputs.length > 2) this.#memos.set(first, { inputs, result });
+    return result;
+  }
+
+  /**
+   * If one of the contacts is the stored result of an earlier merge, merges only the new contacts into it. That
+   * saves one arbiter call per host on each write. Returns `undefined` if the caller must merge them all.
+   */
+  #extendStoredMerge(contacts: readonly EncodedContact[]): EncodedContact | undefined {
+    const { arbitration } = this.#deps;
+    const merge = contacts.find(({ bytes }) => this.#inputsOfMerge.has(bytes));
+    if (merge === undefined) return undefined;
+    const mergedInputs = new Set(this.#inputsOfMerge.get(merge.bytes));
+    const newContacts = contacts.filter(({ bytes }) => !mergedInputs.has(bytes));
+    if (newContacts.length === 0) return merge;
+    const mergeOfNew = this.#mergeInHalves(newContacts);
+    const result = arbitration.decide(merge, mergeOfNew);
+    // This shortcut changes the order of the arbiter's inputs, so use it only if both orders give one result. Only
+    // `gSet` makes large sets, and it needs no such test.
+    const isCommutative = result.isLarge || result.equals(arbitration.decide(mergeOfNew, merge));
+    return isCommutative ? result : undefined;
+  }
+
+  /**
+   * Applies the arbiter to each half, then to the two results. Most calls thus get small sets, which is faster.
+   */
+  #mergeInHalves(contacts: readonly EncodedContact[]): EncodedContact {
+    if (contacts.length === 1) return contacts[0] as EncodedContact;
+    const { arbitration } = this.#deps;
+    const half = Math.ceil(contacts.length / 2);
+    const incumbent = this.#mergeInHalves(contacts.slice(0, half));
+    const secondHalf = contacts.slice(half);
+    const candidate = this.#mergeInHalves(secondHalf);
+    const result = arbitration.decide(incumbent, candidate);
+    // A set that has no room for the whole half may have room for some of its contacts.
+    const isFull =
+      result === incumbent && secondHalf.length > 1 && arbitration.hasNoRoomFor(result, candidate);
+    return isFull ? secondHalf.reduce((set, contact) => arbitration.decide(set, contact), incumbent) : result;
+  }
+}
+
+function hasSameInputs(memo: Memo, inputs: readonly Uint8Array[]): boolean {
+  return memo.inputs.length === inputs.length && memo.inputs.every((bytes, i) => bytes === inputs[i]);
+}
+
+/** Sorts the earliest registration first, and breaks ties by the contacts' bytes. */
+function byRegistrationOrder(a: Copy, b: Copy): number {
+  return a.stamp - b.stamp || compareBytes(a.contact.bytes, b.contact.bytes);
+}
+
+/** Lexicographic order. A missing byte counts as -1, so a prefix sorts first. */
+function compareBytes(a: Uint8Array, b: Uint8Array): number {
+  let index = 0;
+  while (index < a.length && a[index] === b[index]) index++;
+  return (a[index] ?? -1) - (b[index] ?? -1);
+}

@@ -1,0 +1,224 @@
+// Extracts the copy from each response of a search, and confirms it with its host if the holder has not.
+
+import { Refusal } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { CopyFacts, Freshness, Nodes } from '../../../base/wire/messages.js';
+import type { Extensions } from '../../../net/extensions.js';
+import type { Arbitration } from '../../arbitration/arbitrate.js';
+import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
+import type { OwnNode } from '../../own-node.js';
+import type { Reports } from '../../reports.js';
+import type { Confirmer } from '../confirm/confirmer.js';
+import { assumedFacts, chooseLegacyCopy } from '../confirm/released.js';
+import { copyFromWire } from '../confirm/wire-copies.js';
+import type { Contacts } from '../contacts/contacts.js';
+import { asOutranked, type Copy, hasOwnAddress, isHostedAt, isUsableUnasked } from '../contacts/copy.js';
+
+export interface AnsweredCopiesDeps {
+  readonly self: Pick<OwnNode, 'contact' | 'canDial'>;
+  readonly contacts: Contacts;
+  readonly arbitration: Arbitration;
+  readonly confirmer: Confirmer;
+  readonly extensions: Pick<Extensions, 'isEmpty' | 'find' | 'areVetted' | 'hasListOf'>;
+  readonly reports: Pick<Reports, 'refused'>;
+}
+
+interface AnsweredCopiesOptions {
+  readonly freshness: Freshness;
+  /** Whether to keep the copies of hosts that are presumed dead. Default false. */
+  readonly includesAllSilent?: boolean;
+}
+
+export class AnsweredCopies {
+  /** Whether a holder returned a registration that had ended. That holder may still have copies from other hosts. */
+  hasSeenEndedCopy = false;
+  /**
+   * Copies whose registrations may have ended, and whose hosts did not respond when we asked. Only claims use
+   * them. Each response adds at most one.
+   */
+  readonly doubtfulCopies: Copy[] = [];
+  /** Whether a holder got a copy from another holder, and the host does not respond. The id may still exist. */
+  hasUnconfirmedHandoff = false;
+  readonly #deps: AnsweredCopiesDeps;
+  readonly #id: ContactId;
+  readonly #freshness: Freshness;
+  readonly #startedAt: number;
+  readonly #includesAllSilent: boolean;
+  // The usable copy in each response. At most one entry per request.
+  readonly #copyByResponse = new Map<Nodes, Copy | undefined>();
+  /** The first contact that `#admit` accepted. If contacts are signed, later ones must have the same owner. */
+  #firstAdmittedContact: EncodedContact | undefined;
+
+  constructor(
+    deps: AnsweredCopiesDeps,
+    id: ContactId,
+    { freshness, includesAllSilent = false }: AnsweredCopiesOptions,
+    startedAt: number,
+  ) {
+    this.#includesAllSilent = includesAllSilent;
+    this.#deps = deps;
+    this.#id = id;
+    this.#freshness = freshness;
+    this.#startedAt = startedAt;
+  }
+
+  /** The copy in the step's response, if it is usable: either confirmed, or from an unresponsive host. */
+  copyIn(step: QueryStep): Copy | undefined {
+    return step.type === 'answered' ? this.#copyByResponse.get(step.nodes) : undefined;
+  }
+
+  /**
+   * Validates the copy in a response, and records whether the search can use it. Returns a promise if the copy's
+   * host must be asked first.
+   */
+  readonly checkResponse = (response: Nodes, from: EncodedContact): Promise<void> | undefined => {
+    const { contacts, self } = this.#deps;
+    const { exact } = response;
+    if (exact === undefined || !this.#admit(exact.contact, from)) return undefined;
+    // The id is that of this very node, so use our own contact instead of the holder's copy.
+    if (this.#id === self.contact.id) return this.#recordCopy(response, contacts.ownCopy(this.#id));
+
+    const copy = copyFromWire(exact, this.#factsAbout(exact.contact, response, from), this.#startedAt);
+    const staleness = contacts.screening.staleness(copy);
+    if (staleness === 'ended' && !this.#isWantedFromDeadHost(copy))
+      return this.#recordCopy(response, undefined);
+    // A merge of several hosts' contacts has no host to ask, so it is used as it is.
+    if (copy.isMerge) return this.#recordCopy(response, copy);
+
+    // A copy that the holder has not confirmed may have ended long ago. If we cannot dial the host to check, we
+    // set the copy aside, as if the host had not responded.
+    const isHostOutOfReach = hasOwnAddress(copy.contact) && !self.canDial(copy.contact);
+    if (hasUnconfirmedCopy(response) && isHostOutOfReach) {
+      this.#recordDoubtfulCopy(response, { ...copy, silent: 'host' });
+      return undefined;
+    }
+
+    const mayHaveEnded =
+      hasUnconfirmedCopy(response) || staleness !== undefined || this.#wasWithdrawn(exact.contact);
+    return this.#confirmIfNeeded(response, copy, mayHaveEnded);
+  };
+
+  /**
+   * Accepts a contact that has the requested id and passes our checks, such as of its signature. Otherwise reports
+   * the refusal and returns false.
+   */
+  #admit(contact: EncodedContact, from: EncodedContact): boolean {
+    const { contacts, reports } = this.#deps;
+    const refusal =
+      contact.id === this.#id
+        ? contacts.screening.refusalOf(contact, { from, known: this.#firstAdmittedContact })
+        : new Refusal('ID_MISMATCH', `asked ${this.#id} got ${contact.id}`);
+    if (refusal !== undefined) {
+      reports.refused(from.id, refusal);
+      return false;
+    }
+    this.#firstAdmittedContact ??= contact;
+    return true;
+  }
+
+  /** What the holder says about its copy, such as its age. Older releases say nothing, so we have to guess. */
+  #factsAbout(contact: EncodedContact, response: Nodes, holder: EncodedContact): CopyFacts {
+    const { arbitration } = this.#deps;
+    const facts = response.copy ?? assumedFacts(contact, holder, arbitration);
+    // The copy cannot be merged from several contacts if our arbiter never merges.
+    return { ...facts, isMerge: facts.isMerge && arbitration.mayMerge(this.#id) };
+  }
+
+  /** A claim must wait for any possible owner, so it also wants the copy of a host that is presumed dead. */
+  #isWantedFromDeadHost(copy: Copy): boolean {
+    return this.#includesAllSilent && this.#deps.contacts.isPresumedDead(copy);
+  }
+
+  #wasWithdrawn(contact: EncodedContact): boolean {
+    return this.#deps.contacts.held.tombstones.get(this.#id)?.equals(contact) ?? false;
+  }
+
+  /** Records the copy in a response. If there is a reason to doubt the copy, asks its host first. */
+  #confirmIfNeeded(response: Nodes, copy: Copy, mayHaveEnded: boolean): Promise<void> | undefined {
+    // In these two cases the host may have exited. So we ask it even if the holder's copy looks usable, and drop
+    // the copy if the host refuses our connection. A `gSet` without leases outlives its host, so it stays.
+    const mayBeLeftOver = this.#isMissingFromClusterList(copy.contact) || isUnconfirmedHandoff(response);
+    const isUsableAsSent = !mayHaveEnded && this.#canRelyOnHolder(copy);
+    if (isUsableAsSent && !mayBeLeftOver) return this.#recordCopy(response, copy);
+
+    const dropsIfConnectionRefused = mayBeLeftOver && !this.#deps.arbitration.outlivesHost(copy.contact);
+    return this.#askHost(copy, { dropsIfConnectionRefused }).then((hostValue) => {
+      if (hostValue?.silent !== 'host') this.#recordHostValue(response, copy, hostValue);
+      else if (mayHaveEnded) this.#recordDoubtfulCopy(response, hostValue);
+      else this.#recordCopy(response, isUsableAsSent ? copy : hostValue);
+    });
+  }
+
+  /** Whether this node has the cluster's complete list, and the contact is not in it. */
+  #isMissingFromClusterList(contact: EncodedContact): boolean {
+    const { extensions, self } = this.#deps;
+    return extensions.hasListOf(self.contact.id) && !extensions.find(this.#id)?.equals(contact);
+  }
+
+  /** Whether we need not ask the host: the holder has a recent confirmation, or got no response from the host. */
+  #canRelyOnHolder(copy: Copy): boolean {
+    // This node knows its own registrations better than any holder does.
+    if (isHostedAt(copy, this.#deps.self.contact)) return false;
+    return copy.silent === 'host' || isUsableUnasked(copy, this.#startedAt - this.#freshness.maxAgeMs);
+  }
+
+  /**
+   * Asks the host to confirm the copy. Resolves to the current value, or to `undefined` if there is none. With
+   * `dropsIfConnectionRefused`, the copy is dropped if the host's own address (not a relay's) refuses the
+   * connection.
+   */
+  #askHost(
+    copy: Copy,
+    { dropsIfConnectionRefused }: { readonly dropsIfConnectionRefused: boolean },
+  ): Promise<Copy | undefined> {
+    // The status `outranked` is set here only for its effect: the confirmer asks the host, but keeps the copy if
+    // the host does not respond.
+    const toConfirm = asOutranked({ ...copy, silent: undefined });
+    return Promise.resolve(
+      this.#deps.confirmer.confirmedValueOf([toConfirm], {
+        ...this.#freshness,
+        maxAgeMs: 0,
+        dropsIfConnectionRefused,
+      }),
+    );
+  }
+
+  /** Records what the host has returned, in place of the holder's copy. */
+  #recordHostValue(response: Nodes, holderCopy: Copy, hostValue: Copy | undefined): void {
+    // A holder on an older release may have merged several hosts' contacts without saying so. One host's response
+    // cannot simply replace such a copy.
+    const copy = isFromOlderRelease(response)
+      ? chooseLegacyCopy(holderCopy, hostValue, this.#deps.arbitration)
+      : hostValue;
+    this.#recordCopy(response, copy);
+  }
+
+  /** Sets aside a copy whose registration may have ended, and whose host does not respond. */
+  #recordDoubtfulCopy(response: Nodes, copy: Copy): void {
+    this.doubtfulCopies.push(copy);
+    if (isUnconfirmedHandoff(response)) this.hasUnconfirmedHandoff = true;
+    this.#recordCopy(response, undefined);
+  }
+
+  /** Records the usable copy of a response. `undefined` means that the registration has ended, or may have. */
+  #recordCopy(response: Nodes, usableCopy: Copy | undefined): undefined {
+    this.#copyByResponse.set(response, usableCopy);
+    if (usableCopy === undefined && !isFromOlderRelease(response)) this.hasSeenEndedCopy = true;
+  }
+}
+
+/** A holder marks a copy that it has not confirmed by giving it a lifetime of 0. */
+function hasUnconfirmedCopy(response: Nodes): boolean {
+  return response.exact?.ttlSeconds === 0;
+}
+
+/** Whether the holder got its copy from another holder, and the host has not confirmed it since. */
+function isUnconfirmedHandoff(response: Nodes): boolean {
+  return response.unsure === 'unconfirmed' && hasUnconfirmedCopy(response);
+}
+
+/** Older releases return a contact without the `copy` field, which has details such as its age. */
+function isFromOlderRelease(response: Nodes): boolean {
+  return response.copy === undefined;
+}

@@ -1,0 +1,465 @@
+// `find` resolves an id to its value: the arbiter's result for the contacts that hosts have registered.
+//
+// Problem: only a host knows whether its registration is current. The holders (the nodes closest to the id)
+// keep copies, which can be stale or missing, and any node can be unreachable. A find must tell "this id does
+// not exist" from "I could not find out".
+//
+// Steps:
+// 1. Use a local result if the caller's options allow it: from an extension such as the cluster list, from a
+//    running watch, or from the cache. The cache also remembers recent "not found" results.
+// 2. Otherwise start a search, or join an identical one (`search.ts`). It reads the local copies, and runs a
+//    lookup towards the holders. `sides.ts` extends this to networks with several transports.
+// 3. A copy that is older than `maxAgeMs` is confirmed with its host, normally by the holder
+//    (`confirm/confirmer.ts`).
+// 4. `verdict.ts` turns the responses into a contact, "not found", an error, or another search.
+// 5. If the cache has a different contact, the arbiter decides between the two (`cache-conflicts.ts`).
+//
+// Invariant: a search reports "not found" only if enough holders respond without a copy. Otherwise the find
+// rejects. How many are enough depends on the situation (`verdict.ts` has further conditions):
+// - In a healthy group, a find with default options stops after 8 of the 20 holders, including the 3 closest.
+//   It never asks the other 12. NOT_FOUND_RESPONSES in `search.ts` says when this shortcut applies.
+// - Any other find asks all holders, and at least half of them must respond.
+// - Only if `replicas` is less than k, one responding holder is also enough, provided that a majority of the
+//   id's k closest nodes responds to a PING. By default `replicas` equals k: those nodes are then the holders
+//   themselves, and most of them have just failed to respond.
+//
+// Why that is enough: a host announces to all holders, and retries those that it missed. When the holders
+// change, the copies are handed off, and a node that may still lack them marks its responses as `unsure`. An
+// unresponsive holder still counts as a holder, so a more distant node cannot say "not found" in its place.
+//
+// When a registered id can still be reported as not found:
+// - If all holders of an id crash together, the id may not be found until its host republishes it.
+// - An unresponsive node stops counting after times.silentNodeMs. In a longer partition, each side reports
+//   the ids that only the other side has as not found.
+// - A find that stops after 8 holders misses a copy that only the other 12 have received.
+// - A "not found" is cached for limits.missMs (5 s), and can hide a registration made in that time. `fresh` and
+//   `agree` above 1 bypass the cache, and a lower `maxAgeMs` shortens that time.
+// - A holder returns an ended copy although it also has another host's valid one, and no time is left to retry.
+// - Most responding holders are newly started nodes of release 0.4.0 that lack the copy, and no time is left to
+//   ask the former holders.
+//
+// A found contact does not prove that its host is running. The contact of an unresponsive host is returned as
+// long as half of the holders have it, unless the caller passes `alive` or has reported it as unreachable.
+
+import { DisgoverError } from '../../../base/errors.js';
+import { closestOf } from '../../../base/id/closest-list.js';
+import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
+import { type Key, keyOf } from '../../../base/id/key.js';
+import { limits } from '../../../base/limits.js';
+import { type Abortable, abortable, withTimeout } from '../../../base/runtime/abort.js';
+import { Semaphore } from '../../../base/runtime/semaphore.js';
+import { placeTextOf } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { stillCountsAfter } from '../../kademlia/liveness/liveness.js';
+import { areSurvivorsSilent } from '../../kademlia/liveness/surviving-holders.js';
+import { isIncompleteLookup, type RunOptions } from '../../kademlia/lookup/lookup-runner.js';
+import { ONLY_IF_NOT_FOUND } from '../../kademlia/lookup/on-behalf.js';
+import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
+import { type LookupOutcome, type LookupStep, stepOf } from '../../kademlia/lookup/trace.js';
+import type { Quarantine } from '../../kademlia/routing/quarantine.js';
+import { type Copy, isConfirmedSince, unconfirmedCopy } from '../contacts/copy.js';
+import type { WatchedValue, WatchHooks } from '../hooks.js';
+import { AnsweredCopies } from './answered-copies.js';
+import type { CacheConflicts } from './cache-conflicts.js';
+import { keyOfRead, type Read, type ReadOptions, readForRetry, readOf } from './reads.js';
+import { idMayExistError, Search, type SearchDeps, type SearchLimits } from './search.js';
+import { SingleFlight } from './single-flight.js';
+import { type SearchContext, verdictOf } from './verdict.js';
+
+export interface FinderDeps extends SearchDeps {
+  readonly admission?: { appliesTo(id: ContactId): boolean } | undefined;
+  /** Contacts that the application has reported as unreachable. */
+  readonly unreachable: Quarantine;
+  readonly cacheConflicts: Pick<CacheConflicts, 'isOlderThanKnown' | 'rivalOf' | 'resolve'>;
+  readonly watchHooks?: WatchHooks;
+}
+
+/** A find starts another search only if more than this is left of its timeout. */
+const RETRY_NEEDS_MS = 200;
+/** The shortest pause before a retry, while holders are joining or closing. */
+const MIN_PAUSE_MS = RETRY_NEEDS_MS / 2;
+
+/** Finds of one id that cannot join its running search start a new one at most this often. */
+const NEXT_SEARCH_MS = 20;
+
+export class Finder {
+  readonly #deps: FinderDeps;
+  readonly #searches = new SingleFlight<Copy | undefined>();
+  readonly #searchSlots = new Semaphore(limits.searches, limits.searchesQueued, 'finds');
+
+  constructor(deps: FinderDeps) {
+    this.#deps = deps;
+  }
+
+  /** The number of searches in progress. */
+  get size(): number {
+    return this.#searches.size;
+  }
+
+  /** Resolves an id to its contact, using an extension, a running watch, the cache or a search. */
+  async find(id: ContactId, options: ReadOptions = {}): Promise<EncodedContact | undefined> {
+    if (!this.#deps.extensions.isEmpty) return this.#findWithExtensions(id, options);
+    const watchedValue = this.#usableWatchedValue(id, options);
+    if (watchedValue !== undefined) return watchedValue.contact;
+    return (await this.findCopy(id, options))?.contact;
+  }
+
+  /** The value of a running watch of the id, if a find with these options may return it. */
+  #usableWatchedValue(id: ContactId, options: ReadOptions): WatchedValue | undefined {
+    const { watchHooks, unreachable, arbitration } = this.#deps;
+    if (isStricterThanDefault(options)) return undefined;
+    const value = watchHooks?.current(id);
+    if (value === undefined) return undefined;
+    // A watch leaves out a dead host's contact, or its part of a set with leases. A find without `alive` returns those.
+    const mayHideDeadHost =
+      value.contact === undefined ? !value.isAbsent : arbitration.isLeasedSet(value.contact);
+    if (mayHideDeadHost && !options.alive) return undefined;
+    return unreachable.has(id, this.#deps.options.runtime.now()) ? undefined : value;
+  }
+
+  /**
+   * A find on a node with extensions: plugins, such as the cluster, that keep their own lists of contacts. It uses
+   * the cache or a search only if no usable contact is listed, or if the options demand a search. If that yields a
+   * second contact, the arbiter decides between the two.
+   */
+  async #findWithExtensions(id: ContactId, options: ReadOptions): Promise<EncodedContact | undefined> {
+    options.signal?.throwIfAborted();
+    const { fresh = false, agree = 1 } = options;
+    if (this.#ignoresExtensionsAsHost(id, options)) return (await this.findCopy(id, options))?.contact;
+
+    const mustSearch = fresh || agree > 1;
+    const listedContact = mustSearch ? undefined : this.#listedContact(id);
+    if (listedContact !== undefined)
+      return this.#arbitrateWithListed(listedContact, this.#copyThatBeatsOurs(id));
+
+    const foundCopy = await this.findCopy(id, options).catch((error) => {
+      if (agree === 1 && this.#canFallBackOnList(id, error)) return undefined;
+      throw error;
+    });
+    return this.#arbitrateWithListed(this.#listedContact(id), foundCopy);
+  }
+
+  /** Whether to skip the contacts that extensions (plugins) list for the id, because this node hosts it. */
+  #ignoresExtensionsAsHost(id: ContactId, { fresh }: ReadOptions): boolean {
+    const { contacts, arbitration, extensions } = this.#deps;
+    if (fresh) return false;
+    // Some extensions, such as the cluster, check the contacts that they list (`areVetted`). Those are never
+    // skipped.
+    if (extensions.areVetted) return false;
+    const hostedContact = contacts.hostedContact(id);
+    if (hostedContact === undefined) return false;
+    // In a set, our own contact is only one part. The extensions may list other hosts' parts, so they are not
+    // skipped.
+    return !arbitration.isLeasedSet(hostedContact);
+  }
+
+  /**
+   * The copy that the arbiter has chosen over this node's own registration, unless it is stale or reported as
+   * unreachable. The cluster's list, or that of another extension, may lack this copy.
+   */
+  #copyThatBeatsOurs(id: ContactId): Copy | undefined {
+    const { registrations, screening } = this.#deps.contacts;
+    const copy = registrations.rival(id);
+    if (copy === undefined || screening.staleness(copy) !== undefined) return undefined;
+    return this.#isReportedUnreachable(copy.contact) ? undefined : copy;
+  }
+
+  /**
+   * Whether the search failed for lack of responses, but the cluster's list has a contact to return instead. That
+   * can happen while the host restarts. A listed set is no substitute, because it has only the members' parts.
+   */
+  #canFallBackOnList(id: ContactId, searchError: unknown): boolean {
+    if (!isIncompleteLookup(searchError) || !this.#deps.extensions.areVetted) return false;
+    const listedContact = this.#listedContact(id);
+    return listedContact !== undefined && !this.#deps.arbitration.mayBeSet(listedContact);
+  }
+
+  /** Chooses between an extension's contact and a copy from the network. An unresponsive host's copy loses, unless it is a set. */
+  #arbitrateWithListed(
+    listedContact: EncodedContact | undefined,
+    copy: Copy | undefined,
+  ): EncodedContact | undefined {
+    if (listedContact === undefined) return copy?.contact;
+    if (copy === undefined) return listedContact;
+    const { arbitration, contacts } = this.#deps;
+    const isIgnored = copy.silent === 'host' && !contacts.values.isSet(copy);
+    return isIgnored ? listedContact : arbitration.decide(listedContact, copy.contact);
+  }
+
+  /** The contact that an extension, such as the cluster, lists for the id. `undefined` if none is usable. */
+  #listedContact(id: ContactId): EncodedContact | undefined {
+    const { contacts, extensions, admission } = this.#deps;
+    const contact = extensions.find(id);
+    if (contact === undefined || this.#isReportedUnreachable(contact)) return undefined;
+    if (extensions.areVetted) return contact;
+    // Nothing has checked this contact yet, so apply the `arbiterAdmission` option, as for a peer's contact.
+    const refusal = admission?.appliesTo(id) ? contacts.admitAndRemember(contact) : undefined;
+    if (refusal !== undefined) return undefined;
+    return contacts.screening.staleness(unconfirmedCopy(contact, 0)) === 'ended' ? undefined : contact;
+  }
+
+  /** Finds the id in the cache, or else by a search of the network. @throws as `Disgover.find`. */
+  async findCopy(id: ContactId, options: ReadOptions): Promise<Copy | undefined> {
+    options.signal?.throwIfAborted();
+    const { contacts, self, unreachable } = this.#deps;
+    if (id === self.contact.id) return contacts.ownCopy(id);
+    const { fresh = false, alive = false, agree = 1, maxAgeMs = fresh ? 0 : limits.cacheMs } = options;
+    const now = this.#deps.options.runtime.now();
+    if (!fresh && agree === 1) {
+      const cached = this.#cachedValue(id, now - maxAgeMs);
+      const isExcludedByAlive = alive && cached?.silent !== undefined;
+      if (cached !== undefined && !isExcludedByAlive) return cached;
+      if (contacts.cache.hasNotFound(id, maxAgeMs)) return undefined;
+    }
+    const freshness = {
+      // If the application has reported the id as unreachable, the holders do not know that. A `maxAgeMs` of 0
+      // makes them confirm their copies with the host.
+      maxAgeMs: unreachable.has(id, now) ? 0 : maxAgeMs,
+      alive,
+      waitMs: this.#hostWaitMs(options.timeoutMs),
+      readsLargeSet: this.#readsLargeSet(id),
+    };
+    return this.#joinOrStartSearch(id, readOf(options, freshness), options, now);
+  }
+
+  /**
+   * Identical finds share one search. A new search has to queue if too many are running.
+   *
+   * A search that began more than `maxAgeMs` ago may have read the id before a change that the caller knows of. Finds that
+   * come that late share the next search instead, which begins within NEXT_SEARCH_MS.
+   */
+  #joinOrStartSearch(
+    id: ContactId,
+    read: Read,
+    options: ReadOptions,
+    calledAt: number,
+  ): Promise<Copy | undefined> {
+    const { runtime } = this.#deps.options;
+    const { timeoutMs = limits.lookupMs } = options;
+    const key = this.#searchKey(id, read, timeoutMs);
+    const runningForMs = Math.floor(calledAt - (this.#searches.startedAt(key) ?? calledAt));
+    const isTooLate = runningForMs > read.freshness.maxAgeMs;
+    const nextSearchAt = (Math.floor(calledAt / NEXT_SEARCH_MS) + 1) * NEXT_SEARCH_MS;
+    const search = async (signal: Abortable) => {
+      if (isTooLate) await abortable(this.#deps.alarms.sleep(nextSearchAt - calledAt), signal);
+      const release =
+        this.#searchSlots.tryAcquire() ?? (await this.#awaitSearchSlot(signal, options.timeoutMs));
+      // The default timeout starts when the find leaves the queue, so that a long queue does not cause failures.
+      const leftMs = options.timeoutMs === undefined ? timeoutMs : timeoutMs - (runtime.now() - calledAt);
+      return this.#search(id, read, { signal, timeoutMs: leftMs }).finally(release);
+    };
+    return this.#searches.join(isTooLate ? `${key} ${nextSearchAt}` : key, options.signal, search, calledAt);
+  }
+
+  /** Finds with the same key share one search. Ids contain no spaces, so different finds get different keys. */
+  #searchKey(id: ContactId, read: Read, timeoutMs: number): string {
+    // The key includes the number that our registration of the id has (its stamp). This keeps a find from joining
+    // a search that began before this node registered the id.
+    return `${id} ${this.#ownRegistrationStamp(id)} ${timeoutMs} ${keyOfRead(read)}`;
+  }
+
+  /** A number that orders this node's registrations of the id. `undefined` if the id is not registered here. */
+  #ownRegistrationStamp(id: ContactId): number | undefined {
+    return this.#deps.contacts.registrations.get(id)?.stamp;
+  }
+
+  /** Waits until another search is allowed to start. Resolves to a function that frees the slot. */
+  #awaitSearchSlot(signal: Abortable, ms: number | undefined): Promise<() => void> {
+    const reason = () => new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, behind ${this.size} other finds`);
+    return withTimeout({ timers: this.#deps.alarms, ms, signal, reason }, (stop) =>
+      this.#searchSlots.acquire(stop),
+    );
+  }
+
+  /** Yields the steps of a lookup until one finds the id. Asks the network even if the id is known here. */
+  async *lookup(id: ContactId, options: RunOptions): AsyncGenerator<LookupStep, LookupOutcome, undefined> {
+    const freshness = {
+      maxAgeMs: limits.cacheMs,
+      alive: false,
+      waitMs: this.#hostWaitMs(options.timeoutMs),
+      readsLargeSet: this.#readsLargeSet(id),
+    };
+    const query = { target: { id: bytesOfContactId(id) }, freshness };
+    const key = keyOf(query.target.id);
+    const startedAt = this.#deps.options.runtime.now();
+    const copies = new AnsweredCopies(this.#deps, id, { freshness }, startedAt);
+    const runOptions = {
+      ...options,
+      count: this.#deps.options.replicas,
+      onBehalf: ONLY_IF_NOT_FOUND,
+      isOneHolderEnough: true,
+      checkResponse: copies.checkResponse,
+    };
+    const steps = this.#deps.lookupRunner.steps(
+      query,
+      runOptions,
+      (step) => trustedCopyIn(step, copies) !== undefined,
+    );
+    // At most one entry for each request.
+    const pastSteps: QueryStep[] = [];
+    try {
+      for (let next = await steps.next(); ; next = await steps.next()) {
+        if (next.value === 'closest') this.#checkHoldersAnswered(key, pastSteps, startedAt);
+        // The cast is safe: a lookup that no node answers throws, instead of returning 'no-nodes'.
+        if (next.done) return (next.value ?? 'found') as LookupOutcome;
+        pastSteps.push(next.value);
+        yield stepOf(next.value, key, trustedCopyIn(next.value, copies)?.contact.contact);
+      }
+    } finally {
+      // Stop the lookup, in case the caller has left its loop early. The argument is not used.
+      await steps.return('closest');
+    }
+  }
+
+  /** A lookup skips the nodes that have failed earlier, so its steps alone do not show that they are missing. */
+  #checkHoldersAnswered(key: Key, steps: readonly QueryStep[], startedAt: number): void {
+    const { self, liveness, options } = this.#deps;
+    const responses = steps.filter((step) => step.type === 'answered');
+    const silent = liveness.recentlySilentNodes(responses.flatMap(({ nodes }) => nodes.contacts));
+    const responsive = [
+      ...responses.map(({ peer }) => peer.contact),
+      ...(self.isClientOnly ? [] : [self.contact]),
+    ];
+    const holders = closestOf(key, [...responsive, ...silent], options.replicas);
+    const missing = holders.filter((node) => silent.includes(node));
+    if (missing.length > holders.length / 2)
+      throw idMayExistError(
+        `most of the closest nodes do not answer: ${missing.map(placeTextOf).join(', ')}`,
+      );
+    const gone = steps.flatMap((step) =>
+      step.type === 'failed' && !stillCountsAfter(step.error) ? step.peer.contact : [],
+    );
+    if (areSurvivorsSilent(this.#deps, key, { startedAt, responsive, silent, gone }))
+      throw idMayExistError('its holders have crashed or do not answer');
+  }
+
+  /** Runs a search, repeats it for as long as the verdict demands, and caches the result. */
+  async #search(id: ContactId, read: Read, limits: SearchLimits): Promise<Copy | undefined> {
+    const stampAtStart = this.#ownRegistrationStamp(id);
+    const search = new Search(this.#deps, id, read, limits);
+    const findings = await search.collect();
+    const context = this.#contextForVerdict(read, search);
+    let verdict = verdictOf(findings, context);
+    if (verdict.type === 'askQuorum')
+      verdict = verdictOf({ ...findings, hasQuorum: await search.askQuorum() }, context);
+    if (verdict.type === 'found' && this.#needsFreshConfirmation(verdict.value, read, search))
+      verdict = { type: 'again', retryKind: 'confirming' };
+    if (verdict.type === 'unknown')
+      throw verdict.why === undefined ? search.failure : idMayExistError(verdict.why);
+    if (verdict.type === 'again') {
+      if (verdict.retryKind === 'later') await this.#pauseBeforeRetry(search, limits);
+      return this.#search(id, readForRetry(read, verdict.retryKind), { ...limits, timeoutMs: search.leftMs });
+    }
+    const value =
+      verdict.type === 'found' ? await this.#arbitrateWithCached(verdict.value, read, search) : undefined;
+    // Do not cache the value if our own registration changed during the search.
+    if (this.#ownRegistrationStamp(id) !== stampAtStart) return value;
+    return this.#filterAndCache(id, value, read, search);
+  }
+
+  #needsFreshConfirmation(found: Copy, { freshness }: Read, search: Search): boolean {
+    const hasTimeToAskHost = search.leftMs > 2 * freshness.waitMs;
+    const trustsRecentCopies = freshness.maxAgeMs > 0 && freshness.maxAgeMs <= limits.cacheMs;
+    return hasTimeToAskHost && trustsRecentCopies && this.#deps.cacheConflicts.isOlderThanKnown(found);
+  }
+
+  #arbitrateWithCached(found: Copy, read: Read, search: Search): Copy | Promise<Copy> {
+    const { cacheConflicts } = this.#deps;
+    // A claim follows the holders alone, because they grant it.
+    const cached = read.includesAllSilent ? undefined : cacheConflicts.rivalOf(found);
+    if (cached === undefined) return found;
+    return cacheConflicts.resolve(cached, found, Math.min(read.freshness.waitMs, search.leftMs) / 2);
+  }
+
+  #contextForVerdict(
+    { freshness, asksBeyondHolders, hasRetriedForLostHolders = false }: Read,
+    search: Search,
+  ): SearchContext {
+    const { options, lookupRunner } = this.#deps;
+    return {
+      alive: freshness.alive,
+      confirmsEveryCopy: freshness.maxAgeMs === 0,
+      asksBeyondHolders,
+      hasRetriedForLostHolders,
+      mayAskQuorum: options.replicas < lookupRunner.k,
+      hasTimeToRetry: search.leftMs > RETRY_NEEDS_MS,
+    };
+  }
+
+  /**
+   * Pauses for as long as the search took, so that retries back off when the group is busy. The pause is raised to
+   * MIN_PAUSE_MS, but always leaves half of the remaining time for the retry.
+   */
+  #pauseBeforeRetry(search: Search, { timeoutMs, signal }: SearchLimits): Promise<void> {
+    const tookMs = timeoutMs - search.leftMs;
+    const pauseMs = Math.min(Math.max(MIN_PAUSE_MS, tookMs), search.leftMs / 2);
+    return abortable(this.#deps.alarms.sleep(pauseMs), signal);
+  }
+
+  /** Returns the value that the caller gets, and caches it if it is valid for other finds too. */
+  #filterAndCache(id: ContactId, value: Copy | undefined, read: Read, search: Search): Copy | undefined {
+    const { contacts, arbitration } = this.#deps;
+    const { alive } = read.freshness;
+    if (value === undefined) {
+      // With `alive`, "not found" may only mean that the host is unresponsive, so it is not cached.
+      if (search.mayCacheMiss && !alive) contacts.cacheNotFound(id);
+      return undefined;
+    }
+    if (value.silent === 'host') {
+      // A find without `includesAllSilent` might have ignored this unresponsive host's copy, so we return it
+      // without caching it.
+      if (read.includesAllSilent) return value;
+      if (this.#isReportedUnreachable(value.contact)) return undefined;
+    }
+    // In a leased set, each host contributes its own elements. `alive` omits those of unresponsive hosts, so the
+    // result must not be cached for other finds.
+    const mayBePartialSet = alive && arbitration.isLeasedSet(value.contact);
+    if (!mayBePartialSet) contacts.recordFound(value);
+    // A watch searches because the set has changed, and later finds must not lag behind it.
+    else if (read.freshness.isWatched) contacts.dropCached(id);
+    return value;
+  }
+
+  /** The cached copy or, if there is none, our own registration. It must be confirmed at `since` or later. */
+  #cachedValue(id: ContactId, since: number): Copy | undefined {
+    const { contacts } = this.#deps;
+    const cached = contacts.cache.get(id);
+    if (cached === undefined) {
+      // Our own registration is as good as a cache entry if the holders have recently reported no better contact.
+      return contacts.registrations.isUnrivalled(id, since) ? contacts.ownCopy(id) : undefined;
+    }
+    const isCurrent = isConfirmedSince(cached, since) && contacts.screening.staleness(cached) === undefined;
+    return isCurrent ? cached : undefined;
+  }
+
+  #readsLargeSet(id: ContactId): boolean {
+    return this.#deps.arbitration.largeSets.rulesOf(id) !== undefined;
+  }
+
+  /** How long a holder may wait for a host to confirm a copy. */
+  #hostWaitMs(findTimeoutMs: number = limits.lookupMs): number {
+    const dialAndRequestMs = 2 * this.#deps.roundTrip.deadlineMs;
+    // Leave most of the find's time for its other steps.
+    const waitMs = Math.min(dialAndRequestMs, findTimeoutMs / 4, limits.requestCeilingMs);
+    // The lower bound keeps a find with a short timeout from making a healthy host look unresponsive.
+    return Math.floor(Math.max(waitMs, 2 * limits.requestFloorMs));
+  }
+
+  #isReportedUnreachable(contact: EncodedContact): boolean {
+    return this.#deps.unreachable.hasContact(contact, this.#deps.options.runtime.now());
+  }
+}
+
+function isStricterThanDefault({ fresh, agree = 1, maxAgeMs = limits.cacheMs }: ReadOptions): boolean {
+  return fresh || agree > 1 || maxAgeMs < limits.cacheMs;
+}
+
+/**
+ * The copy in a response, if the sender is a holder, is the copy's host, or has searched on our behalf. Other
+ * nodes are not told when a registration ends, so their copies may be out of date.
+ */
+function trustedCopyIn(step: QueryStep, copies: AnsweredCopies): Copy | undefined {
+  const copy = copies.copyIn(step);
+  const isFromHost = copy?.host === step.peer.contact.id;
+  return step.peer.isHolder || isFromHost || step.isOnBehalf ? copy : undefined;
+}

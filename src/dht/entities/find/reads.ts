@@ -1,0 +1,113 @@
+// A read is the set of options for one find. This file has their defaults, and presets for the node's own finds.
+
+import type { FindOptions } from '../../../base/call-options.js';
+import { limits } from '../../../base/limits.js';
+import type { Abortable } from '../../../base/runtime/abort.js';
+import type { Freshness } from '../../../base/wire/messages.js';
+import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
+import type { RetryKind } from './verdict.js';
+
+export type AnsweredStep = Extract<QueryStep, { type: 'answered' }>;
+
+export interface ReadOptions extends Omit<FindOptions, 'signal'> {
+  readonly signal?: Abortable | undefined;
+  /** Whether nodes with other transports may be asked to search for us. Default true. */
+  readonly onBehalf?: boolean;
+  /**
+   * If true, the find can return an unresponsive host's copy even if fewer than half of the holders have it,
+   * or if the host has never confirmed it. A claim needs this, because it must wait for any possible owner.
+   */
+  readonly includesAllSilent?: boolean;
+  /** If set, each request also subscribes to the id's next change. The search continues until this returns true. */
+  readonly onAnswer?: ((step: AnsweredStep) => boolean) | undefined;
+}
+
+export const reads = {
+  /** The value, freshly confirmed by its hosts. */
+  current: { fresh: true },
+  /** Like `current`, but ignores unresponsive hosts, whose contacts must not displace a registration. */
+  living: { fresh: true, alive: true },
+  /** For a set with many hosts: asks the holders, but accepts recent confirmations, to save a PING per host. */
+  set: { fresh: true, maxAgeMs: limits.cacheMs },
+  /** The best contact that holders have. No host is asked. */
+  held: { fresh: true, maxAgeMs: Number.POSITIVE_INFINITY },
+  /**
+   * For a new holder, which may lack some elements of a set. It collects four copies: its own, and those of three
+   * other holders.
+   */
+  wholeSet: { agree: 4 },
+  /**
+   * Finds an id's owner for a claim. If the owner is unresponsive, each holder that we ask waits for it. So two
+   * holders are asked at once, and their waits overlap.
+   */
+  owner: { fresh: true, agree: 2, includesAllSilent: true },
+} as const satisfies Record<string, ReadOptions>;
+
+/** A read with its defaults filled in. */
+export interface Read extends Pick<ReadOptions, 'onAnswer'> {
+  readonly freshness: Freshness;
+  /** Whether to ask other nodes even if this one is a holder. */
+  readonly fresh: boolean;
+  /** How many holders must answer with a contact. */
+  readonly agree: number;
+  readonly paths: number;
+  readonly onBehalf: boolean;
+  readonly includesAllSilent: boolean;
+  /** Whether to ask the k closest nodes, and not only the holders. */
+  readonly asksBeyondHolders: boolean;
+  /** Whether the search has already been retried because holders have left. */
+  readonly hasRetriedForLostHolders?: boolean;
+}
+
+/** Fills in the defaults of a read. `freshness` says which copies the holders may return. */
+export function readOf(options: ReadOptions, freshness: Freshness): Read {
+  const {
+    fresh = false,
+    agree = 1,
+    paths = 1,
+    onBehalf = true,
+    includesAllSilent = false,
+    onAnswer,
+  } = options;
+  return {
+    freshness: onAnswer ? { ...freshness, isWatched: true } : freshness,
+    fresh,
+    agree,
+    paths,
+    onBehalf,
+    includesAllSilent,
+    onAnswer,
+    asksBeyondHolders: false,
+  };
+}
+
+/** Adapts a read for another search, after the previous one was inconclusive. */
+export function readForRetry(read: Read, retryKind: RetryKind): Read {
+  switch (retryKind) {
+    case 'later':
+      return read;
+    case 'replaced':
+      return { ...read, hasRetriedForLostHolders: true };
+    case 'confirming':
+      return withFreshConfirmation(read);
+    case 'wide':
+      return { ...withFreshConfirmation(read), asksBeyondHolders: true, fresh: true, onAnswer: undefined };
+  }
+}
+
+function withFreshConfirmation(read: Read): Read {
+  return { ...read, freshness: { ...read.freshness, maxAgeMs: 0 } };
+}
+
+/** A string that is the same for two reads if they can share one search. */
+export function keyOfRead({
+  freshness,
+  fresh,
+  agree,
+  paths,
+  onBehalf,
+  includesAllSilent,
+  onAnswer,
+}: Read): string {
+  return `${freshness.maxAgeMs} ${freshness.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${includesAllSilent} ${!onAnswer}`;
+}

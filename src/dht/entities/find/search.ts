@@ -1,0 +1,475 @@
+// Collects the responses about an id: first this node's replicas, then those of a lookup. `verdict.ts` judges
+// them. `sides.ts` has what a network with several transports adds.
+
+import type { Runtime } from '../../../base/contracts/runtime.js';
+import { DisgoverError } from '../../../base/errors.js';
+import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
+import { type Key, keyOfId } from '../../../base/id/key.js';
+import type { Abortable } from '../../../base/runtime/abort.js';
+import { abortable, withTimeout } from '../../../base/runtime/abort.js';
+import type { Alarms } from '../../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Freshness, Nodes, Unsure } from '../../../base/wire/messages.js';
+import type { OutOfReach } from '../../kademlia/bridges/out-of-reach.js';
+import { type Liveness, stillCountsAfter } from '../../kademlia/liveness/liveness.js';
+import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import { areSurvivorsSilent, type SurvivingHoldersDeps } from '../../kademlia/liveness/surviving-holders.js';
+import type { LookupEnd } from '../../kademlia/lookup/lookup.js';
+import {
+  isIncompleteLookup,
+  type LookupRunner,
+  type RunOptions,
+} from '../../kademlia/lookup/lookup-runner.js';
+import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
+import type { Routing } from '../../kademlia/routing/routing.js';
+import type { OwnNode } from '../../own-node.js';
+import { isLegacyNewcomer } from '../confirm/released.js';
+import {
+  asConfirmed,
+  type Copy,
+  type HostCopy,
+  isConfirmedSince,
+  isSameHost,
+  isSeenAfter,
+} from '../contacts/copy.js';
+import { AnsweredCopies, type AnsweredCopiesDeps } from './answered-copies.js';
+import type { NotFoundDoubt, Role } from './find-tally.js';
+import { FindTally } from './find-tally.js';
+import type { AnsweredStep, Read } from './reads.js';
+import { Sides } from './sides.js';
+import type { Ending, Findings, HolderCounts } from './verdict.js';
+
+export interface SearchDeps extends AnsweredCopiesDeps {
+  readonly options: {
+    readonly runtime: Pick<Runtime, 'now'>;
+    readonly replicas: number;
+  };
+  readonly self: Pick<OwnNode, 'contact' | 'isClientOnly' | 'transportNames' | 'canDial'>;
+  readonly alarms: Alarms;
+  /** The round-trip estimate over all peers. */
+  readonly roundTrip: { readonly deadlineMs: number };
+  readonly lookupRunner: LookupRunner;
+  readonly routing: Pick<Routing, 'isTooFarToHold' | 'isLostSince'> & SurvivingHoldersDeps['routing'];
+  readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
+  readonly quorum: Pick<Quorum, 'isAlone' | 'reachesMajority'>;
+  readonly handoff:
+    | undefined
+    | {
+        readonly receiver: { unconfirmedCopiesOf(id: ContactId): readonly Copy[] };
+        awaitPendingCopies(id: ContactId, waitMs: number): Unsure | undefined | Promise<Unsure | undefined>;
+      };
+  readonly liveness: Liveness;
+  readonly selfLookup?: { readonly isRunning: boolean };
+  readonly notices: { notifyLoser(loser: HostCopy): void };
+}
+
+/** When a search must end. */
+export interface SearchLimits {
+  readonly signal: Abortable;
+  readonly timeoutMs: number;
+}
+
+/**
+ * A search ends early once this many holders have responded "not found". The closest few (`concurrency`, 3 by
+ * default) must be among them. One is not enough: a few holders may lack a contact until its host resends it.
+ *
+ * The shortcut is off for a read with `fresh`, or with `agree` or `paths` above 1. It is also off if this
+ * node has several transports, has recently seen a node fail, or gets a response with the id.
+ */
+const NOT_FOUND_RESPONSES = 8;
+
+/** A holder may wait `waitMs` for a host. A lookup has stalled after that long plus 25 % without a response. */
+const STALL_FACTOR = 1.25;
+
+export class Search {
+  /** The error that has cut the lookup short. */
+  failure: DisgoverError | undefined;
+  readonly #copies: AnsweredCopies;
+  readonly #deps: SearchDeps;
+  readonly #id: ContactId;
+  readonly #read: Read;
+  readonly #limits: SearchLimits;
+  readonly #tally: FindTally;
+  readonly #sides: Sides;
+  readonly #startedAt: number;
+  readonly #key: Key;
+  readonly #wasJoining: boolean;
+  // The nodes that each response listed. This array and the next two get at most one entry per request.
+  readonly #listedNodes: (readonly EncodedContact[])[] = [];
+  /** The nodes whose requests went unanswered. They may still be running. */
+  readonly #silentNodes: EncodedContact[] = [];
+  /** The nodes that have turned out to have exited. */
+  readonly #goneNodes: EncodedContact[] = [];
+  /** The nodes that were unresponsive when the lookup began. The lookup skips them even if they recover. */
+  #silentNodesAtStart: readonly EncodedContact[] = [];
+  /** Whether a node other than a holder has a copy whose host does not respond to us. */
+  #hasSilentCopyAtNonHolder = false;
+  /** When the latest response arrived, or else when the search began. */
+  #lastResponseAt: number;
+  /** Set if this node's own copies of the id may be incomplete, for example because it is still joining. */
+  #whyOwnCopiesUnsure: Unsure | undefined;
+
+  constructor(deps: SearchDeps, id: ContactId, read: Read, limits: SearchLimits) {
+    this.#deps = deps;
+    this.#id = id;
+    this.#read = read;
+    this.#limits = limits;
+    this.#startedAt = deps.options.runtime.now();
+    this.#lastResponseAt = this.#startedAt;
+    this.#key = keyOfId(id);
+    this.#wasJoining = deps.selfLookup?.isRunning === true;
+    this.#copies = new AnsweredCopies(deps, id, read, this.#startedAt);
+    const incumbent = read.includesAllSilent ? undefined : deps.contacts.cache.incumbent(id);
+    const tallyOptions = { key: this.#key, replicas: deps.options.replicas, agree: read.agree, incumbent };
+    this.#tally = new FindTally(deps.contacts.values, tallyOptions);
+    this.#sides = new Sides(deps.outOfReach, read, this.#tally);
+  }
+
+  /** Whether a "not found" from this search may be cached. Always true if all nodes use the same transport. */
+  get mayCacheMiss(): boolean {
+    return this.#sides.mayCacheMiss;
+  }
+
+  get leftMs(): number {
+    return Math.ceil(this.#startedAt + this.#limits.timeoutMs - this.#deps.options.runtime.now());
+  }
+
+  /**
+   * Runs the search, and returns the facts that the verdict needs.
+   * @throws `ERR_BUSY`, `ERR_CLOSED`, the signal's reason; `ERR_LOOKUP_TIMEOUT` if a host is late.
+   */
+  async collect(): Promise<Findings> {
+    const { contacts, outOfReach, routing, self } = this.#deps;
+    const { freshness, onBehalf, fresh } = this.#read;
+    if (onBehalf && (await outOfReach.hasNodes(freshness.waitMs))) this.#sides.recordOtherSide();
+
+    // 1. If this node is a holder, its own copies may be enough. A new holder first waits to receive them.
+    const isCloseEnoughToHold = !self.isClientOnly && !routing.isTooFarToHold(this.#key);
+    const whyUnsure = isCloseEnoughToHold ? this.#awaitHandoff() : undefined;
+    this.#whyOwnCopiesUnsure =
+      whyUnsure instanceof Promise ? await abortable(whyUnsure, this.#limits.signal) : whyUnsure;
+    const localCopies = contacts.copiesOf(this.#id);
+    const isHolder = localCopies.length > 0 && isCloseEnoughToHold;
+    const ownResponse = isHolder ? this.#countOwnCopies(localCopies) : undefined;
+    if (isHolder && !fresh) {
+      const localValue = await ownResponse;
+      if (localValue !== undefined && this.#sides.maySkipLookup) return this.#summarise(localValue);
+    }
+
+    // 2. Ask the other nodes.
+    const [end] = await Promise.all([this.#lookUp(), ownResponse]);
+
+    // 3. Combine their responses with the local copies that have not been counted yet.
+    const value = await this.#computeValue(this.#uncountedLocalCopies(isHolder));
+    if (!isHolder && !self.isClientOnly) this.#countOwnNotFound();
+    return this.#summarise(value, end);
+  }
+
+  /**
+   * Waits for copies of the id that other holders are sending us, for at most half of the search's remaining time.
+   * If some may still be missing, returns why.
+   */
+  #awaitHandoff(): Unsure | undefined | Promise<Unsure | undefined> {
+    const waitMs = Math.min(this.#read.freshness.waitMs, this.leftMs / 2);
+    return this.#deps.handoff?.awaitPendingCopies(this.#id, waitMs);
+  }
+
+  /** Our own copies that are not in the tally yet. A holder has added those that it had when the search began. */
+  #uncountedLocalCopies(isHolder: boolean): readonly Copy[] {
+    const copies = this.#deps.contacts
+      .copiesOf(this.#id)
+      .filter((copy) => !isHolder || isSeenAfter(copy, this.#startedAt));
+    // The caller has these copies confirmed by their hosts. A merge of several contacts has no host to ask, so if
+    // there are only merges, we return nothing.
+    return copies.every(({ isMerge }) => isMerge) ? [] : copies;
+  }
+
+  /** This node may be among the closest nodes without having a copy. It then counts as a "not found" response. */
+  #countOwnNotFound(): void {
+    this.#tally.add(
+      this.#deps.self.contact,
+      'other',
+      undefined,
+      doubtAboutNotFound({ unsure: this.#whyOwnCopiesUnsure }),
+    );
+  }
+
+  /** Whether most of the k closest nodes answer. @throws if the time is up first. */
+  askQuorum(): Promise<boolean> {
+    const silentHolders = this.#tally.unansweredHolders(this.#possiblySilentNodes());
+    const hasQuorum = this.#deps.quorum.reachesMajority(this.#key, this.#listedNodes.flat(), silentHolders);
+    return this.#beforeDeadline(hasQuorum, 'the closest nodes are late');
+  }
+
+  /** Summarises what the search has found out. `end` is absent if the lookup was skipped, ended early or failed. */
+  #summarise(value: Copy | undefined, end?: LookupEnd): Findings {
+    const { contacts, quorum } = this.#deps;
+    let holders: readonly HolderCounts[] | undefined;
+    return {
+      value,
+      isSet: value !== undefined && contacts.values.isSet(value),
+      ending: this.#endingOf(end),
+      holders: () => (holders ??= this.#countHolders(value)),
+      hasUnsearchedSide: this.#sides.hasUnsearched,
+      hasSeenEndedCopy: this.#copies.hasSeenEndedCopy,
+      hasUnconfirmedHandoff: this.#copies.hasUnconfirmedHandoff || this.#whyOwnCopiesUnsure === 'unconfirmed',
+      hasSilentCopy:
+        value === undefined && (this.#hasSilentCopyAtNonHolder || this.#tally.allSilentCopies.length > 0),
+      areSurvivorsSilent: value === undefined && this.#areSurvivorsSilent(),
+      isAlone: quorum.isAlone,
+      wasJoining: this.#wasJoining,
+    };
+  }
+
+  /** Classifies how the lookup ended, by its result or by the timing of its failure. */
+  #endingOf(end: LookupEnd | undefined): Ending {
+    if (this.failure === undefined) return end === 'requests' ? 'outOfRequests' : 'complete';
+    // A holder may delay its response by `waitMs` while it asks a host. After a clearly longer silence, the lookup
+    // was only waiting for unresponsive nodes.
+    const isStalled =
+      this.#deps.options.runtime.now() - this.#lastResponseAt > STALL_FACTOR * this.#read.freshness.waitMs;
+    const hasAnyResponse = this.#listedNodes.length > 0;
+    if (isStalled) return hasAnyResponse ? 'stalled' : 'unanswered';
+    // If the lookup failed with time left, it ran out of nodes before any had answered.
+    return this.leftMs <= 0 ? 'timedOut' : 'unanswered';
+  }
+
+  /** Counts the id's holders by how they responded. Returns one entry for each of this node's transports. */
+  #countHolders(value: Copy | undefined): readonly HolderCounts[] {
+    const { self, routing } = this.#deps;
+    const silentNodes = this.#possiblySilentNodes(value);
+    const lostNodes = [...this.#listedNodes.flat(), ...this.#goneNodes].filter((node) =>
+      routing.isLostSince(node, this.#startedAt),
+    );
+    return [...self.transportNames].map((name) => this.#tally.countHolders(silentNodes, lostNodes, name));
+  }
+
+  #areSurvivorsSilent(): boolean {
+    return areSurvivorsSilent(this.#deps, this.#key, {
+      startedAt: this.#startedAt,
+      responsive: this.#tally.respondingNodes(),
+      silent: this.#possiblySilentNodes(),
+      gone: this.#goneNodes,
+    });
+  }
+
+  /**
+   * The nodes that may still be running, but may not have responded: they timed out, were not reached in time, or
+   * are known to be unresponsive. The tally filters out those that did respond.
+   */
+  #possiblySilentNodes(value?: Copy): readonly EncodedContact[] {
+    const { options, liveness, lookupRunner } = this.#deps;
+    const isCutShort = this.failure !== undefined;
+    const listedNodes = this.#listedNodes.flat();
+    // A lookup that was cut short may not have reached all the nodes that it knew of.
+    const unaskedNodes = isCutShort
+      ? [...listedNodes, ...lookupRunner.nearest(this.#key, options.replicas).items]
+      : [];
+    // A node that has been unresponsive for too long no longer counts as a holder.
+    const failedNodes = this.#silentNodes.filter((node) => !liveness.isSilentTooLong(node));
+    // A value from an unfinished lookup is judged more strictly: every unresponsive node counts as missing,
+    // however long it has been silent.
+    const knownSilent =
+      isCutShort && value !== undefined
+        ? liveness.allSilentNodes()
+        : liveness.recentlySilentNodes(listedNodes);
+    const skippedNodes = this.#silentNodesAtStart.filter((node) => !liveness.isGone(node));
+    return [...failedNodes, ...unaskedNodes, ...knownSilent, ...skippedNodes];
+  }
+
+  /**
+   * Confirms our own copies, and counts the result as one holder's response. Resolves to that result if no other
+   * response is needed, and to `undefined` if other holders must be asked.
+   */
+  async #countOwnCopies(localCopies: readonly Copy[]): Promise<Copy | undefined> {
+    const { contacts, self } = this.#deps;
+    const value = await this.#confirm(localCopies, this.#read.freshness);
+    const isRegisteredHere = contacts.registrations.has(this.#id);
+    // Our own registration does not count as a holder's response.
+    if (isRegisteredHere && value?.host === self.contact.id) return undefined;
+    const isEnough = this.#tally.add(self.contact, 'holder', value);
+    // A node that hosts the id itself always asks other holders too.
+    return isEnough && !isRegisteredHere ? value : undefined;
+  }
+
+  /** Runs the lookup. If it times out or no node responds, sets `failure` instead of throwing. */
+  async #lookUp(): Promise<LookupEnd | undefined> {
+    const { lookupRunner, liveness } = this.#deps;
+    this.#silentNodesAtStart = liveness.recentlySilentNodes();
+    const { freshness, onAnswer } = this.#read;
+    const watch = onAnswer === undefined ? undefined : true;
+    const query = { target: { id: bytesOfContactId(this.#id) }, freshness, watch };
+    try {
+      return await lookupRunner.run(query, this.#lookupOptions(), (step) => this.#onStep(step));
+    } catch (error) {
+      if (!isIncompleteLookup(error) || this.#limits.signal.aborted) throw error;
+      this.failure = error;
+      return undefined;
+    }
+  }
+
+  #lookupOptions(): RunOptions {
+    const { lookupRunner, roundTrip } = this.#deps;
+    const { freshness, onBehalf, fresh, agree, paths, onAnswer, asksBeyondHolders } = this.#read;
+    const isOneHolderEnough = agree === 1;
+    const isForWatch = onAnswer !== undefined;
+    const mayReportNotFoundEarly = isOneHolderEnough && !fresh;
+    return {
+      signal: this.#limits.signal,
+      paths,
+      onBehalf: onBehalf ? this.#sides : undefined,
+      isOneHolderEnough,
+      timeoutMs: this.leftMs,
+      count: asksBeyondHolders ? lookupRunner.k : lookupRunner.replicas,
+      // How long to wait for a slow holder. It may be waiting for a host, so allow `waitMs` plus one request
+      // timeout. Without this limit we would wait until our request fails, which happens only after a second dial.
+      patienceMs: freshness.waitMs + roundTrip.deadlineMs,
+      burst: isOneHolderEnough || isForWatch,
+      denials: mayReportNotFoundEarly ? NOT_FOUND_RESPONSES : undefined,
+      checkResponse: this.#copies.checkResponse,
+    };
+  }
+
+  /** Records a response or failure. Returns whether the lookup can end. */
+  #onStep(step: QueryStep): boolean {
+    const { onAnswer } = this.#read;
+    if (step.type === 'failed') {
+      this.#recordFailure(step);
+      return false;
+    }
+    // Only a watch sets `onAnswer`, which returns true once the watch has subscribed at enough holders.
+    const hasEnoughSubscriptions = onAnswer?.(step) ?? true;
+    const hasEnoughCopies = this.#recordResponse(step);
+    return hasEnoughCopies && hasEnoughSubscriptions && this.#sides.mayEndLookupEarly;
+  }
+
+  #recordFailure(step: Extract<QueryStep, { type: 'failed' }>): void {
+    this.#sides.recordStep(step);
+    // A node that fails to search for us may merely be busy, so it counts as neither unresponsive nor gone.
+    if (step.isOnBehalf) return;
+    if (stillCountsAfter(step.error)) this.#silentNodes.push(step.peer.contact);
+    else this.#goneNodes.push(step.peer.contact);
+  }
+
+  /** Counts a response. Returns whether the search now has enough copies. */
+  #recordResponse(step: AnsweredStep): boolean {
+    const { peer, nodes, isOnBehalf } = step;
+    this.#sides.recordStep(step);
+    this.#listedNodes.push(nodes.contacts);
+    this.#lastResponseAt = this.#deps.options.runtime.now();
+    const lacksCopy = !isOnBehalf && nodes.exact === undefined;
+    const doubt = lacksCopy ? doubtAboutNotFound(nodes) : undefined;
+    return this.#tally.add(peer.contact, roleOf(step), this.#copies.copyIn(step), doubt);
+  }
+
+  /**
+   * Confirms the copies with their hosts where `freshness` requires it, and returns the arbiter's result.
+   * @throws if the time is up before the hosts have answered or count as unresponsive.
+   */
+  #confirm(copies: readonly Copy[], freshness: Freshness): Copy | undefined | Promise<Copy | undefined> {
+    const value = this.#deps.confirmer.confirmedValueOf(copies, freshness);
+    return value instanceof Promise ? this.#beforeDeadline(value, 'its host is late') : value;
+  }
+
+  /** Waits for `result`. If the search runs out of time first, rejects with `timeoutDetail` in the message. */
+  #beforeDeadline<Result>(result: Promise<Result>, timeoutDetail: string): Promise<Result> {
+    const limit = {
+      timers: this.#deps.alarms,
+      ms: this.leftMs,
+      reason: () => idMayExistError(timeoutDetail),
+    };
+    return withTimeout(limit, (stop) => abortable(result, stop));
+  }
+
+  /**
+   * The copies of unresponsive hosts that the search may return: normally those that half of the holders have.
+   * With `includesAllSilent`, which claims use, every one that we know of.
+   */
+  #silentCopies(): readonly Copy[] {
+    if (!this.#read.includesAllSilent) return this.#tally.widelyHeldSilentCopies;
+    const { routing, handoff } = this.#deps;
+    const handedOverCopies = routing.isTooFarToHold(this.#key)
+      ? []
+      : (handoff?.receiver.unconfirmedCopiesOf(this.#id) ?? []);
+    return [
+      ...this.#tally.allSilentCopies,
+      ...this.#copies.doubtfulCopies,
+      ...handedOverCopies,
+      ...this.#deps.contacts.presumedDeadCopiesOf(this.#id),
+    ];
+  }
+
+  /**
+   * Computes the search's result. Confirms the copies that did not come from holders, lets the arbiter decide
+   * among all copies, and notifies the hosts that have lost.
+   */
+  async #computeValue(uncountedLocalCopies: readonly Copy[]): Promise<Copy | undefined> {
+    const { contacts } = this.#deps;
+    const { values } = contacts;
+    const { freshness } = this.#read;
+    let confirmedCopies = this.#tally.confirmedCopies(contacts.ownCopy(this.#id));
+    const holdersValue = values.arbitrate(confirmedCopies);
+    const otherCopies = [...this.#tally.nonHolderCopies, ...uncountedLocalCopies].filter((copy) =>
+      this.#isWorthConfirming(copy, holdersValue),
+    );
+    if (otherCopies.length > 0) {
+      // Hosts send their changes only to holders, so any other copy needs a fresh confirmation.
+      const otherValue = await this.#confirm(otherCopies, { ...freshness, maxAgeMs: 0 });
+      if (otherValue?.silent === 'host') this.#hasSilentCopyAtNonHolder = true;
+      else if (otherValue !== undefined) confirmedCopies = [...confirmedCopies, otherValue];
+    }
+    const value = values.arbitrateWithSilent(confirmedCopies, this.#silentCopies(), freshness.alive);
+    if (value === undefined) return undefined;
+    // A losing host may not know of the winner, for example if the two use different transports.
+    if (!values.isSet(value) && value.silent !== 'host') this.#notifyLosers(confirmedCopies, value);
+    return this.#withConfirmationTime(value);
+  }
+
+  /**
+   * Whether a copy that did not come from a holder could change the result, so that its host is worth asking. It
+   * could if the holders have no value, or if it is from another host and the arbiter prefers it to their value.
+   */
+  #isWorthConfirming(copy: Copy, holdersValue: Copy | undefined): boolean {
+    if (holdersValue === undefined) return true;
+    if (copy.isMerge || holdersValue.isMerge) return false;
+    if (isSameHost(copy, holdersValue)) return false;
+    return this.#deps.contacts.values.arbitrate([holdersValue, copy]) === copy;
+  }
+
+  /**
+   * If the value was not confirmed within `maxAgeMs`, sets its confirmation time to the start of this search.
+   * Otherwise the next find would skip the cache, search again, and learn nothing newer.
+   */
+  #withConfirmationTime(value: Copy): Copy {
+    const { freshness, includesAllSilent } = this.#read;
+    // A claim, which sets `includesAllSilent`, needs the real time at which the host last responded, so we keep
+    // it.
+    if (value.silent === 'host' && includesAllSilent) return value;
+    if (isConfirmedSince(value, this.#startedAt - freshness.maxAgeMs)) return value;
+    return asConfirmed(value, this.#startedAt);
+  }
+
+  /** Notifies each host whose contact has lost to `winner`. */
+  #notifyLosers(copies: readonly Copy[], winner: Copy): void {
+    for (const copy of copies) {
+      if (copy.isMerge || copy.contact.equals(winner.contact) || isSameHost(copy, winner)) continue;
+      this.#deps.notices.notifyLoser(copy);
+    }
+  }
+}
+
+function roleOf({ peer, isOnBehalf }: QueryStep): Role {
+  if (isOnBehalf) return 'bridge';
+  return peer.isHolder ? 'holder' : 'other';
+}
+
+/** Why a node's "not found" is unreliable, or `undefined` if it can be trusted. */
+function doubtAboutNotFound(nodes: Pick<Nodes, 'isNew' | 'unsure'>): NotFoundDoubt | undefined {
+  if (nodes.unsure === 'joining' || nodes.unsure === 'closing') return 'joiningOrClosing';
+  return isLegacyNewcomer(nodes) ? 'startedWithoutCopies' : undefined;
+}
+
+/** The error of a find that could not tell whether the id exists. */
+export function idMayExistError(why: string): DisgoverError {
+  return new DisgoverError('LOOKUP_TIMEOUT', `the id may exist: ${why}`);
+}

@@ -1,0 +1,436 @@
+// Stores the contacts that hosts announce (send to their holders), removes those that they withdraw, and answers
+// finds from them. A new sender's contacts wait until this node has verified its address by connecting to it.
+
+import { Refusal } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import type { TickBudget } from '../../../base/runtime/tick-budget.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Exact, FindNode, Freshness, Unsure } from '../../../base/wire/messages.js';
+import { reachOf } from '../../../base/wire/reach.js';
+import type { Session } from '../../../net/session/session.js';
+import type { Routing } from '../../kademlia/routing/routing.js';
+import type { Reports } from '../../reports.js';
+import type { Confirmer } from '../confirm/confirmer.js';
+import type { HostChecks } from '../confirm/host-checks.js';
+import { copyToWire } from '../confirm/wire-copies.js';
+import type { Contacts } from '../contacts/contacts.js';
+import {
+  asMerge,
+  type Copy,
+  type HostCopy,
+  lifetimeMsOf,
+  NO_STAMP,
+  unconfirmedCopy,
+} from '../contacts/copy.js';
+import { hostOf, mayReplace, refusalOfAnnounce, type Sender } from '../contacts/rights.js';
+import type { RelayHooks, VoterHooks } from '../hooks.js';
+import { AddressVerifier, type AddressVerifierDeps } from './address-verifier.js';
+import { CROWDED_HOSTS, CrowdedIds } from './crowded-ids.js';
+import type { HandoffReceiver } from './handoff-receiver.js';
+import type { Taken } from './take-announced.js';
+
+export interface HolderDeps extends AddressVerifierDeps {
+  readonly tickBudget: TickBudget;
+  readonly admission?: unknown;
+  readonly contacts: Contacts;
+  readonly routing: AddressVerifierDeps['routing'] & Pick<Routing, 'isTooFarToHold'>;
+  readonly confirmer: Confirmer;
+  readonly hostChecks: Pick<HostChecks, 'forgetFailure' | 'ask' | 'isDown'>;
+  readonly relayHooks: Pick<RelayHooks, 'handleAnnounce' | 'handleWithdrawal'>;
+  readonly handoff: {
+    readonly receiver: Pick<HandoffReceiver, 'drop' | 'copiesStillAwaited' | 'unconfirmedCopiesOf'>;
+    onCopyArrived(id: ContactId): void;
+  };
+  readonly voterHooks: VoterHooks;
+  readonly reports: Pick<Reports, 'refused'>;
+}
+
+/** The fields of a request that apply to all of its contacts. */
+interface RequestFields extends Pick<Sender, 'host' | 'knowsRival'> {
+  /** Whether the request carries many contacts with nearby keys. The receiver may be a holder of only some. */
+  readonly isBulkAnnounce: boolean;
+}
+
+/** A request to store or remove a contact, which waits until its sender's address is verified. */
+interface QueuedChange {
+  readonly action: 'announce' | 'withdraw';
+  readonly contact: EncodedContact;
+  readonly fields: RequestFields;
+}
+
+/** A dial-back in progress: this node is connecting to a sender's address to verify it. */
+interface DialBack {
+  readonly done: Promise<void>;
+  /** Only the sender's first request waits for the dial-back. Later requests are answered at once. */
+  hasDelayedRequest: boolean;
+  readonly queue: QueuedChange[];
+}
+
+/** A request waits at most this long while we verify its sender's address, or the sender would think us dead. */
+const MAX_DIAL_BACK_WAIT_MS = 250;
+
+/**
+ * A node refuses to hold an id once it knows HOLDER_MARGIN × `replicas` nodes that are closer to the id. A factor
+ * of 1 would be too strict, because most of those nodes could have died unnoticed.
+ */
+export const HOLDER_MARGIN = 4;
+
+export class Holder {
+  readonly #deps: HolderDeps;
+  readonly #verifier: AddressVerifier;
+  readonly #crowdedIds: CrowdedIds;
+  // The address checks in progress. limits.verifications and limits.claimsAtOnce cap their number.
+  readonly #dialBacks = new Map<Session, DialBack>();
+  // Withdrawing all of a peer's contacts scans the whole store, so each session may do it only once.
+  readonly #sessionsThatWithdrewAll = new WeakSet<Session>();
+  // For each id, how many announced contacts wait for an address check. Bounded through `#queuedBytes`.
+  readonly #queuedAnnounceCounts = new LazyMap<ContactId, number>();
+  // The size of all contacts that wait for an address check: at most limits.announcedWaitingBytes.
+  #queuedBytes = 0;
+  // How many responses to finds are waiting for a host's confirmation: at most limits.answersWaiting.
+  #answersWaiting = 0;
+
+  constructor(deps: HolderDeps) {
+    this.#deps = deps;
+    this.#verifier = new AddressVerifier(deps);
+    this.#crowdedIds = new CrowdedIds(deps);
+  }
+
+  /**
+   * The contact with which to answer a FIND-NODE for the id, or `undefined` if there is none. Never rejects.
+   * @param wanted The requester's limits: the copy's maximum age, and how long to wait for its host to confirm
+   *   it.
+   * @param unsure Why this node might lack copies of the id, for example because it is still joining.
+   */
+  contactToServe(
+    id: ContactId,
+    freshness?: Freshness,
+    unsure?: Unsure,
+  ): Exact | undefined | Promise<Exact | undefined> {
+    const { contacts, confirmer, options } = this.#deps;
+    const copies = contacts.copiesOf(id);
+    const now = options.runtime.now();
+    if (copies.length === 0) return doubtfulAnswerOf(this.#findDoubtfulCopy(id, freshness, unsure), now);
+    // Without the time or capacity to ask the host, send the copy as it is. The response includes the copy's age,
+    // so the requester can confirm an old copy itself.
+    if (!freshness?.waitMs || this.#answersWaiting >= limits.answersWaiting)
+      return copyToWire(contacts.values.arbitrate(copies) as Copy, now);
+    const waitMs = Math.min(freshness.waitMs, limits.requestCeilingMs);
+    const winner = confirmer.confirmedValueOf(copies, { ...freshness, waitMs });
+    if (!(winner instanceof Promise))
+      return this.#answerOf(this.#hideRestartFromWatcher(id, winner, freshness), unsure, now);
+    this.#answersWaiting++;
+    return winner.then((confirmedCopy) => {
+      this.#answersWaiting--;
+      const copy = this.#hideRestartFromWatcher(id, confirmedCopy, freshness);
+      if (copy !== undefined) return this.#answerOf(copy, unsure, now);
+      // No copy was confirmed. If one is still stored, its host has not responded, so we send it marked as
+      // unconfirmed.
+      return doubtfulAnswerOf(contacts.values.arbitrate(contacts.copiesOf(id)), now);
+    });
+  }
+
+  /** Finds a copy that cannot be served as valid, because its host has not confirmed it or is presumed dead. */
+  #findDoubtfulCopy(id: ContactId, freshness?: Freshness, unsure?: Unsure): Copy | undefined {
+    const { contacts, handoff } = this.#deps;
+    const copies: Copy[] = [];
+    if (unsure === 'unconfirmed') copies.push(...handoff.receiver.copiesStillAwaited(id));
+    const wantsFreshResult = freshness?.maxAgeMs === 0;
+    if (wantsFreshResult)
+      copies.push(...contacts.presumedDeadCopiesOf(id), ...handoff.receiver.unconfirmedCopiesOf(id));
+    return copies[0];
+  }
+
+  /**
+   * Hides an agent's restart from watchers: while the agent is away, they get the contact from the cluster's
+   * list.
+   */
+  #hideRestartFromWatcher(id: ContactId, copy: Copy | undefined, { isWatched }: Freshness): Copy | undefined {
+    return isWatched ? this.#deps.contacts.orListedDuringRestart(id, copy) : copy;
+  }
+
+  /** Converts a copy for a response. Marks a set as incomplete if this node may lack some of its members. */
+  #answerOf(copy: Copy | undefined, unsure: Unsure | undefined, now: number): Exact | undefined {
+    if (copy === undefined) return undefined;
+    const mayLackSetMembers = unsure !== undefined && this.#deps.contacts.values.isSet(copy);
+    const isHostSilent = copy.silent === 'host';
+    if (!mayLackSetMembers || isHostSilent) return copyToWire(copy, now);
+    // `silent: 'parts'` marks the set as incomplete, so the requester asks other holders too.
+    return copyToWire({ ...asMerge(copy), silent: 'parts' }, now);
+  }
+
+  /**
+   * Verifies the sender's address by connecting to it, if necessary. Only the request that starts this check
+   * waits for it, for at most MAX_DIAL_BACK_WAIT_MS. For other requests, returns `undefined`.
+   */
+  awaitDialBack(request: FindNode, session: Session): Promise<void> | undefined {
+    if (!this.#requiresVerifiedAddress(request, session)) return undefined;
+    const isAlreadyChecked = !this.#dialBacks.has(session) && this.#verifier.statusOf(session) !== undefined;
+    if (isAlreadyChecked) return undefined;
+    const dialBack = this.#dialBacks.get(session) ?? this.#startDialBack(session);
+    if (dialBack.hasDelayedRequest) return undefined;
+    dialBack.hasDelayedRequest = true;
+    return Promise.race([dialBack.done, this.#deps.alarms.sleep(MAX_DIAL_BACK_WAIT_MS)]);
+  }
+
+  /**
+   * Whether the sender's address must be verified first. That is so if the request stores a contact, or withdraws
+   * an id of which we have copies, but none with the sender's node id as its host.
+   */
+  #requiresVerifiedAddress({ announced, withdrawn }: FindNode, session: Session): boolean {
+    if (announced.length > 0) return true;
+    if (withdrawn.length === 0) return false;
+    const sender = session.peer as EncodedContact;
+    return withdrawn.some(({ id }) => {
+      const copies = this.#deps.contacts.held.copiesOf(id);
+      return copies.length > 0 && copies.every(({ host }) => host !== sender.id);
+    });
+  }
+
+  /** Whether the last attempt to reach the sender at its stated address failed. Its contacts are then dropped. */
+  hasDialBackFailed(session: Session): boolean {
+    return this.#verifier.isSilent(session);
+  }
+
+  /** Whether this node is verifying the sender's address. Meanwhile, the sender's contacts are queued. */
+  isDialingBack(session: Session): boolean {
+    return this.#dialBacks.has(session);
+  }
+
+  /**
+   * Whether a contact for the id is waiting for its sender's address to be verified. The host's `register` may
+   * already have resolved, so this node must not respond with a definite "not found".
+   */
+  hasQueuedAnnounce(id: ContactId): boolean {
+    return this.#queuedAnnounceCounts.has(id);
+  }
+
+  /**
+   * Stores a contact that its host has sent, or queues it while the sender's address is being verified.
+   * @returns a refusal, or any competing contacts with the same id, which the response reports to the host.
+   */
+  handleAnnounce(contact: EncodedContact, session: Session, request: FindNode): Taken {
+    const fields = fieldsOf(request);
+    const dialBack = this.#dialBacks.get(session);
+    if (dialBack === undefined) return this.#applyAnnounce(contact, session, fields);
+    const refusal = this.#enqueue(dialBack, { action: 'announce', contact, fields });
+    return refusal ?? [];
+  }
+
+  /** Removes a withdrawn contact, or queues the withdrawal while the sender's address is being verified. */
+  handleWithdrawal(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined {
+    const fields = fieldsOf(request);
+    const dialBack = this.#dialBacks.get(session);
+    if (dialBack === undefined) return this.#applyWithdrawal(contact, session, fields);
+    return this.#enqueue(dialBack, { action: 'withdraw', contact, fields });
+  }
+
+  /** Whether the announced contact is a registration that a claim has taken over. */
+  isTakenOver(contact: EncodedContact, session: Session, request: FindNode): boolean {
+    return this.#findTakenOver(contact, session, fieldsOf(request)) !== undefined;
+  }
+
+  /** Ends all registrations of a closing peer. Returns false if the peer must withdraw them one by one. */
+  withdrawAll(session: Session): boolean {
+    if (!this.#mayWithdrawAll(session)) return false;
+    if (!this.#sessionsThatWithdrewAll.has(session))
+      this.#deps.contacts.replicas.removeAllFrom(session.peer as EncodedContact);
+    this.#sessionsThatWithdrewAll.add(session);
+    return true;
+  }
+
+  #mayWithdrawAll(session: Session): boolean {
+    // The option `arbiterAdmission` may demand a signature for each withdrawn contact.
+    if (this.#deps.admission !== undefined) return false;
+    if (this.isDialingBack(session)) return false;
+    const hasProvedAddress = session.reachedAt.length > 0;
+    return session.hasProvedKey || hasProvedAddress;
+  }
+
+  /** Looks the contact up among the registrations that have lost their id to another host's claim. */
+  #findTakenOver(contact: EncodedContact, session: Session, fields: RequestFields): HostCopy | undefined {
+    const { takenOver } = this.#deps.contacts;
+    if (!takenOver.mayInclude(contact) || contact.parse() instanceof Refusal) return undefined;
+    const origin = { stamp: contact.stamp ?? 0, host: hostOf(contact, this.#senderOf(session, fields)) };
+    const expiresAt = 0;
+    const copyToMatch = unconfirmedCopy(contact, expiresAt, origin);
+    return takenOver.find(copyToMatch);
+  }
+
+  /**
+   * Stores the contact and notifies this node's other components, unless the host has lost the id to a claim.
+   * @returns a refusal, or any competing contacts with the same id.
+   */
+  #applyAnnounce(contact: EncodedContact, session: Session, fields: RequestFields): Taken {
+    const { contacts, hostChecks, relayHooks, voterHooks, handoff } = this.#deps;
+    const sender = this.#senderOf(session, fields);
+    const takenOverCopy = this.#findTakenOver(contact, session, fields);
+    if (takenOverCopy !== undefined) {
+      // The host must be told that it has lost the id, so keep forwarding requests to it if we are its relay.
+      relayHooks.handleAnnounce(contact, session);
+      voterHooks.onFormerOwnerAnnounced(takenOverCopy);
+      return [];
+    }
+    const deadStamp = voterHooks.deadStampOf(contact.id, sender.from);
+    const isTakeOver = deadStamp > NO_STAMP;
+    if (isTakeOver && this.#willStore(contact, sender))
+      voterHooks.beforeTakeover(contact.id, sender.from, deadStamp);
+    // If a claim is replacing the id's owner, `onAnnounced` needs the old copies. Read them first, because
+    // storing a signed contact overwrites them.
+    const formerCopies = isTakeOver ? contacts.held.copiesOf(contact.id) : undefined;
+    const outcome = this.#renewOrStoreReplica(contact, sender, fields);
+    if (outcome instanceof Refusal) return this.#refusalToSend(outcome, session) ?? [];
+    const isReplayByThirdParty = outcome === undefined;
+    if (isReplayByThirdParty) return [];
+    hostChecks.forgetFailure(contact, sender.from);
+    relayHooks.handleAnnounce(contact, session);
+    voterHooks.onAnnounced(contact.id, sender.from, formerCopies);
+    handoff.onCopyArrived(contact.id);
+    return outcome;
+  }
+
+  /** Whether the contact will be stored even if its id has no other copy. */
+  #willStore(contact: EncodedContact, sender: Sender): boolean {
+    const { admission, routing } = this.#deps;
+    if (admission !== undefined || contact.parse() instanceof Refusal) return false;
+    return (
+      refusalOfAnnounce(contact, sender) === undefined && !routing.isTooFarToHold(contact.key, sender.reach)
+    );
+  }
+
+  /**
+   * Extends the replica's lifetime if the contact is unchanged, and otherwise stores the contact.
+   * @returns a refusal, or any competing contacts. `undefined` if a third party has replayed a signed contact.
+   */
+  #renewOrStoreReplica(contact: EncodedContact, sender: Sender, fields: RequestFields): Taken | undefined {
+    const { contacts, routing } = this.#deps;
+    if (contacts.replicas.renewIfUnchanged(contact, sender)) return [];
+    // Normally, trust the sender's view that we are a holder, within a margin. Contacts that are sent in bulk
+    // also go to nodes that are not their holders, so allow no margin for those.
+    const marginFactor = fields.isBulkAnnounce ? 1 : HOLDER_MARGIN;
+    const isTooFarToHold = routing.isTooFarToHold(contact.key, sender.reach, marginFactor);
+    if (contacts.held.hostCountOf(contact.id) >= CROWDED_HOSTS) this.#makeRoomFor(contact, sender);
+    return contacts.replicas.storeAnnounced(contact, sender, isTooFarToHold);
+  }
+
+  #makeRoomFor(contact: EncodedContact, sender: Sender): void {
+    if (contact.parse() instanceof Refusal || refusalOfAnnounce(contact, sender) !== undefined) return;
+    const expiresAt = this.#deps.options.runtime.now() + lifetimeMsOf(contact);
+    const origin = { stamp: contact.stamp ?? 0, host: hostOf(contact, sender), leaseMs: contact.leaseMs };
+    this.#crowdedIds.beforeStoring(unconfirmedCopy(contact, expiresAt, origin));
+  }
+
+  #applyWithdrawal(contact: EncodedContact, session: Session, fields: RequestFields): Refusal | undefined {
+    const { contacts, relayHooks, handoff } = this.#deps;
+    const sender = this.#senderOf(session, fields);
+    const refusal = contacts.replicas.removeWithdrawn(contact, sender);
+    if (refusal !== undefined) return refusal;
+    relayHooks.handleWithdrawal(contact, session);
+    // Also drop the copies of this registration that came from other holders and are still unconfirmed.
+    handoff.receiver.drop(contact.id, (copy) => mayReplace(copy, contact, sender));
+    return undefined;
+  }
+
+  #senderOf(session: Session, { host, knowsRival }: RequestFields): Sender {
+    const status = this.#verifier.statusOf(session);
+    return {
+      from: session.peer as EncodedContact,
+      isAddressProved: status === 'proved',
+      // An address that this node cannot dial is taken on trust.
+      isAddressTrusted: status === 'undiallable',
+      reach: reachOf(session),
+      host,
+      knowsRival,
+    };
+  }
+
+  /**
+   * Chooses the error response for a contact that this node refused to store. Returns `undefined` if the sender
+   * should get no error.
+   */
+  #refusalToSend(refusal: Refusal, session: Session): Refusal | undefined {
+    if (refusal.code !== 'DIAL_FAILED') return refusal;
+    if (this.#verifier.statusOf(session) === 'busy')
+      return new Refusal('RATE_LIMITED', 'too many sender addresses are being verified');
+    // We could not reach the sender's address. Report that only locally, because an error response would make the
+    // sender treat us as broken.
+    this.#deps.reports.refused(session.remote, refusal);
+    return undefined;
+  }
+
+  #startDialBack(session: Session): DialBack {
+    const done = this.#verifier.verify(session).then(() => this.#applyQueuedChanges(session));
+    const dialBack: DialBack = { done, hasDelayedRequest: false, queue: [] };
+    this.#dialBacks.set(session, dialBack);
+    return dialBack;
+  }
+
+  /**
+   * Applies the changes that waited for the sender's address check, in order, and in batches that let other work
+   * run.
+   */
+  async #applyQueuedChanges(session: Session): Promise<void> {
+    const { queue } = this.#dialBacks.get(session) as DialBack;
+    while (queue.length > 0) {
+      await this.#deps.tickBudget.next();
+      for (const change of queue.splice(0, limits.contactsInPart)) {
+        this.#countAsDequeued(change);
+        this.#applyChange(change, session);
+      }
+    }
+    this.#dialBacks.delete(session);
+  }
+
+  #applyChange({ action, contact, fields }: QueuedChange, session: Session): void {
+    const outcome =
+      action === 'announce'
+        ? this.#applyAnnounce(contact, session, fields)
+        : this.#applyWithdrawal(contact, session, fields);
+    if (outcome instanceof Refusal) this.#deps.reports.refused(session.remote, outcome);
+    contact.forgetParsed();
+  }
+
+  /** Queues the change until the sender's address is verified. Refuses it if the queue is full. */
+  #enqueue(dialBack: DialBack, change: QueuedChange): Refusal | undefined {
+    if (this.#queuedBytes + change.contact.bytes.length > limits.announcedWaitingBytes)
+      return new Refusal('RATE_LIMITED', 'too many contacts wait for address verification');
+    this.#countAsQueued(change);
+    dialBack.queue.push(change);
+    return undefined;
+  }
+
+  #countAsQueued({ action, contact }: QueuedChange): void {
+    this.#queuedBytes += contact.bytes.length;
+    if (action !== 'announce') return;
+    const count = this.#queuedAnnounceCounts.get(contact.id) ?? 0;
+    this.#queuedAnnounceCounts.set(contact.id, count + 1);
+  }
+
+  #countAsDequeued({ action, contact }: QueuedChange): void {
+    this.#queuedBytes -= contact.bytes.length;
+    if (action !== 'announce') return;
+    const count = this.#queuedAnnounceCounts.get(contact.id) ?? 0;
+    if (count > 1) this.#queuedAnnounceCounts.set(contact.id, count - 1);
+    else this.#queuedAnnounceCounts.delete(contact.id);
+  }
+}
+
+/**
+ * Answers with a copy whose host has not responded, and signals that with a lifetime of 0. A find can then try
+ * the host itself, and a claim knows that it must wait for the host.
+ */
+function doubtfulAnswerOf(copy: Copy | undefined, now: number): Exact | undefined {
+  if (copy === undefined) return undefined;
+  return copyToWire({ ...copy, expiresAt: now }, now);
+}
+
+function fieldsOf({ target, host, handedOver }: FindNode): RequestFields {
+  return {
+    isBulkAnnounce: 'key' in target,
+    host,
+    // A rival is a contact that the arbiter prefers to the host's own. The host sends it along in `handedOver`.
+    knowsRival: handedOver !== undefined,
+  };
+}

@@ -1,0 +1,57 @@
+// This floor's only calls to the features above it. `src/node/engine.ts` connects the hooks of claims and watches.
+// `serving.ts` connects those of a voter and a relay, which a client-only node lacks.
+
+import type { FaultCode, Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { HostAnswer, Question } from '../../base/wire/messages.js';
+import type { Session } from '../../net/session/session.js';
+import type { Displacement } from '../arbitration/conflict.js';
+import type { Copy, HostCopy } from './contacts/copy.js';
+import type { Receipt } from './registrar/publish/acks.js';
+
+/** A claim is a registration, so the registrar reports how it fares. */
+export interface ClaimHooks {
+  /** If false, voters can give this node's reservations of the id to others. */
+  needsReservations(id: ContactId): boolean;
+  readonly ownerships: {
+    has(id: ContactId): boolean;
+    isEstablished(id: ContactId): boolean;
+    holdersOf(id: ContactId): readonly EncodedContact[] | undefined;
+    onReceipt(sent: readonly EncodedContact[], from: ContactId, receipt: Receipt): void;
+    /** Returns whether the displacement ends a claim. */
+    onDisplaced(displacement: Displacement): boolean;
+    onRefused(id: ContactId, code: FaultCode): void;
+    onRejected(id: ContactId, code: FaultCode): void;
+  };
+}
+
+/** An announce can complete a claim that this holder has voted on. */
+export interface VoterHooks {
+  /** The newest stamp that the claimant's takeover replaces, or NO_STAMP. */
+  deadStampOf(id: ContactId, claimant: EncodedContact): number;
+  beforeTakeover(id: ContactId, successor: EncodedContact, deadStamp: number): void;
+  onAnnounced(id: ContactId, from: EncodedContact, formerCopies?: readonly Copy[]): void;
+  onFormerOwnerAnnounced(takenOverCopy: HostCopy): void;
+}
+
+/** This node may be the relay of a client-only host. */
+export interface RelayHooks {
+  handleAnnounce(contact: EncodedContact, session: Session): void;
+  handleWithdrawal(contact: EncodedContact, session: Session): void;
+  isRelayed(contact: EncodedContact): boolean;
+  /** Returns `undefined` if no connected host has the id. */
+  askHost(id: ContactId, question?: Question): Promise<HostAnswer> | Refusal | undefined;
+}
+
+/** A running watch saves a find its search. */
+export interface WatchHooks {
+  current(id: ContactId): WatchedValue | undefined;
+}
+
+/** The last value of a watch. */
+export interface WatchedValue {
+  readonly contact: EncodedContact | undefined;
+  /** Whether no node had a copy, not even of a dead host. */
+  readonly isAbsent: boolean;
+}

@@ -1,0 +1,344 @@
+// One call of `register`. It announces the contact. If the holders report a contact that the arbiter prefers, it
+// tries again with a newer version. A failed call rolls back a new registration, but keeps a contact that has
+// replaced an earlier one.
+//
+// Invariant: a call publishes, retries or rolls back. It never waits for a name; `signed-register-call.ts` adds that.
+
+import type { RegisterOptions } from '../../../../base/call-options.js';
+import type { Contact } from '../../../../base/contracts/contact.js';
+import { DisgoverError, type Refusal } from '../../../../base/errors.js';
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import { limits } from '../../../../base/limits.js';
+import { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import { copyOfPlain } from '../../../contact-input.js';
+import type { StampOptions } from '../../contacts/contacts.js';
+import type { Caller } from '../announce-queue.js';
+import { Call, type CallDeps, type Outcome } from './call.js';
+import type { Overlap } from './overlaps.js';
+import { originalOf, rememberReturned } from './returned-contacts.js';
+import { UnregisterCall } from './unregister-call.js';
+
+export interface RegisterRequest extends Caller {
+  /** The contact as the application wrote it. */
+  readonly input: EncodedContact;
+  readonly lifetimeSeconds: number | undefined;
+  readonly claimSettings?: ClaimSettings | undefined;
+}
+
+/**
+ * Extra settings for a registration made by a claim. `keepsStamp` marks an update by the claim's owner. An update
+ * keeps the claim's stamp (the number that orders the registrations of an id), and is not retried after a
+ * conflict.
+ */
+export interface ClaimSettings extends StampOptions {
+  /** A contact that is no longer registered, such as a dead owner's, but that the new version must still beat. */
+  readonly endedPredecessor?: EncodedContact | undefined;
+  readonly leaseMs?: number | undefined;
+  /** Runs just before the registration changes. It throws to prevent the change. */
+  readonly assertMayChange?: () => unknown;
+}
+
+/** Stores and announces the contact, then calls `call.onDone`. */
+export function registerVersion(deps: CallDeps, contact: EncodedContact, call: RegisterRequest): void {
+  const { contacts, self, relayed, announcer } = deps;
+  const { id } = contact;
+  const registration = contacts.register(contact, call.claimSettings);
+  registration.lifetimeSeconds = call.lifetimeSeconds;
+  registration.leaseMs = call.claimSettings?.leaseMs ?? registration.leaseMs;
+  if (self.isClientOnly) relayed.keep(call.input);
+  announcer.announce(id, call);
+}
+
+/**
+ * The maximum number of versions that one call announces. A limit is needed because each announce may reveal
+ * an even newer conflicting contact.
+ */
+const MAX_ATTEMPTS = 3;
+
+/**
+ * What the call is waiting for.
+ * - `preparing`: for relays, for the set that it adds to, or for what a subclass must know first. Nothing is published yet.
+ * - `announcing`: for the holders' responses to `version`.
+ * - `confirming`: for a find, which checks that a conflicting contact is still registered.
+ */
+type Phase =
+  | { readonly name: 'preparing' }
+  | { readonly name: 'announcing'; readonly version: EncodedContact }
+  | { readonly name: 'confirming'; readonly version: EncodedContact; isWinnerConfirmed: boolean };
+
+const PREPARING: Phase = { name: 'preparing' };
+
+export class RegisterCall extends Call<Contact> implements RegisterRequest {
+  readonly lifetimeSeconds: number | undefined;
+  readonly claimSettings: ClaimSettings | undefined;
+  /** The application's contact. It is replaced by its encoded form on first use. */
+  #input: unknown;
+  /** The result of an earlier call, if the application's contact is a copy of it. */
+  readonly #original: Contact | undefined;
+  /** The state that all running calls for this id share. Set when this call begins. */
+  protected overlap: Overlap | undefined;
+  #sequenceNumber = 0;
+  #phase = PREPARING;
+  #attempts = 0;
+  /** What the holders had of the set that this call adds to. */
+  #foundSet: EncodedContact | undefined;
+  /** The registration before this call, if there was one. */
+  #replacedVersion: EncodedContact | undefined;
+
+  constructor(
+    deps: CallDeps,
+    contact: unknown,
+    { signal, ttlMs }: RegisterOptions,
+    claimSettings?: ClaimSettings,
+  ) {
+    super(deps, signal);
+    this.claimSettings = claimSettings;
+    this.#input = contact;
+    this.#original = originalOf(contact);
+    const hasDefaultLifetime = ttlMs === undefined || ttlMs === limits.registrationMs;
+    this.lifetimeSeconds = hasDefaultLifetime ? undefined : Math.ceil(ttlMs / 1_000);
+  }
+
+  /** The application's contact, validated and encoded on first use. @throws if it is invalid. */
+  get input(): EncodedContact {
+    const input = this.#input instanceof EncodedContact ? this.#input : this.deps.builder.read(this.#input);
+    this.#input = input;
+    return input;
+  }
+
+  copyArguments(): void {
+    // Anything but plain data is copied by encoding it, which the `input` getter does.
+    this.#input = copyOfPlain(this.#input) ?? this.input;
+  }
+
+  /** Like every step, returns the call's result, or `undefined` if the call now has to wait. */
+  protected firstStep(): Contact | undefined {
+    this.deps.signedNames.stopWaiting(this.input.id);
+    this.overlap = this.deps.overlaps.begin(this.input.id);
+    this.#sequenceNumber = this.overlap.lastCallBegun;
+    const preparation = this.prepare();
+    return preparation === undefined ? this.#announceFirstVersion() : this.startOverAfter(preparation);
+  }
+
+  /** A client-only node needs relays first, because the contact contains their addresses. */
+  protected prepare(): Promise<unknown> | undefined {
+    const { self, relays } = this.deps;
+    const relaysReady = self.isClientOnly ? relays.ensureRelays() : undefined;
+    const setRead = this.#readSet();
+    return setRead === undefined ? relaysReady : Promise.all([setRead, relaysReady]);
+  }
+
+  /** Concurrent calls share one read, and so continue in the order in which they began. */
+  #readSet(): Promise<void> | undefined {
+    const { preflight } = this.deps;
+    const overlap = this.overlap as Overlap;
+    if (this.claimSettings === undefined && preflight.isAddition(this.input))
+      overlap.setRead ??= preflight.readSet(overlap.id).finally(() => {
+        overlap.setRead = undefined;
+      });
+    return overlap.setRead?.then((set) => {
+      this.#foundSet = set;
+    });
+  }
+
+  protected startOverAfter(preparation: Promise<unknown>): undefined {
+    this.#phase = PREPARING;
+    preparation.then(
+      () => this.onDone(),
+      (error) => this.onAbort(error),
+    );
+  }
+
+  protected nextStep(): Contact | undefined {
+    const phase = this.#phase;
+    if (phase.name === 'preparing') return this.#announceFirstVersion();
+    const newerVersion = this.mayRetry() ? this.#buildRetryVersion(phase.version) : undefined;
+    if (newerVersion === undefined) return this.finish(phase.version);
+    this.claimSettings?.assertMayChange?.();
+    return this.#announce(newerVersion);
+  }
+
+  /** Returns the id's current contact. If that is another host's, a find first checks that it is still registered. */
+  protected finish(version: EncodedContact): Contact | undefined {
+    const confirmation =
+      this.#phase.name === 'announcing'
+        ? this.deps.winners.confirmAfterRegister(version.id, this.#replacedVersion)
+        : undefined;
+    if (confirmation === undefined) return this.#currentContact(version);
+    const phase: Phase = { name: 'confirming', version, isWinnerConfirmed: false };
+    this.#phase = phase;
+    void confirmation.then((isConfirmed) => {
+      phase.isWinnerConfirmed = isConfirmed;
+      this.onDone();
+    });
+    return undefined;
+  }
+
+  get #isUpdateOfClaim(): boolean {
+    return this.claimSettings?.keepsStamp === true;
+  }
+
+  protected mayRetry(): boolean {
+    return this.hasMadeLatestChange && this.#attempts < MAX_ATTEMPTS && !this.#isUpdateOfClaim;
+  }
+
+  /**
+   * If another contact has superseded `announcedVersion`, builds a version that may win against it. Returns
+   * `undefined` if there is no conflict, or if a retry cannot win.
+   */
+  #buildRetryVersion(announcedVersion: EncodedContact): EncodedContact | undefined {
+    const { contacts, builder } = this.deps;
+    const winner = contacts.versionToBeat(announcedVersion);
+    if (winner === undefined) return this.#versionBeyondTie(announcedVersion);
+    if (contacts.leadsMerge(announcedVersion, winner)) return undefined;
+    const nextVersion = builder.nextAgainst(winner, this.input);
+    if (!nextVersion.equals(announcedVersion)) return nextVersion;
+    // The new version equals the old one. Sending it again helps only if the arbiter prefers whichever contact was
+    // registered later.
+    return contacts.wouldWinLater(announcedVersion) ? nextVersion : undefined;
+  }
+
+  /**
+   * A first version that was built without knowing its predecessor may have won only the arbiter's tie-break. The
+   * addresses of relays can decide that, and they change. So such a move gets the version after its predecessor.
+   */
+  #versionBeyondTie(announcedVersion: EncodedContact): EncodedContact | undefined {
+    const beaten = this.overlap?.beaten;
+    if (beaten === undefined || this.#attempts > 1 || this.#replacedVersion !== undefined) return undefined;
+    const nextVersion = this.deps.builder.nextAgainst(beaten, this.input);
+    return nextVersion.equals(announcedVersion) ? undefined : nextVersion;
+  }
+
+  /** Rolls back a new registration that has failed. Also checks whether another host's contact has displaced ours. */
+  protected override cleanUp(outcome: Outcome): void {
+    const { overlap } = this;
+    if (overlap === undefined) return;
+    const { overlaps, winners } = this.deps;
+    const hasResolved = outcome === 'succeeded';
+    if (hasResolved && !this.isRefused) overlap.isTentative = false;
+    if (!hasResolved && this.#failureNeedsRollback(overlap))
+      this.runInBackground(new UnregisterCall(this.deps, overlap.id, undefined));
+    overlaps.end(overlap);
+    const isWinnerConfirmed = this.#phase.name === 'confirming' && this.#phase.isWinnerConfirmed;
+    winners.checkDisplacement(overlap.id, hasResolved && isWinnerConfirmed);
+  }
+
+  /** Whether the registration must not stay, although the call resolves. */
+  protected get isRefused(): boolean {
+    return false;
+  }
+
+  #failureNeedsRollback(overlap: Overlap): boolean {
+    // Only a new registration is rolled back. `isTentative` means that it is new and no call has succeeded yet.
+    const haveAllCallsFailed = overlap.isTentative && overlap.runningCalls === 1;
+    const wasCreatedByThisCall = this.#replacedVersion === undefined && this.hasMadeLatestChange;
+    return haveAllCallsFailed || wasCreatedByThisCall;
+  }
+
+  /** Whether this call was the last to change the registration. */
+  protected get hasMadeLatestChange(): boolean {
+    return this.overlap?.lastCallApplied === this.#sequenceNumber;
+  }
+
+  /**
+   * Builds the first version, starts to send it to the holders, and returns `undefined` to wait for them. If a
+   * later call has already changed the registration, sends nothing and returns the current contact.
+   */
+  #announceFirstVersion(): Contact | undefined {
+    const { contacts, builder, preflight } = this.deps;
+    const overlap = this.overlap as Overlap;
+    const { id } = overlap;
+    this.claimSettings?.assertMayChange?.();
+    const predecessor = this.#predecessor(id);
+    // An update replaces only the data. The other fields are read now, since the call may have waited behind another.
+    if (this.#isUpdateOfClaim) this.#input = { ...predecessor?.contact, data: this.input.contact.data };
+    const firstVersion = this.#buildFirstVersion(predecessor);
+    // Additions to a set do not replace each other.
+    const overruledUpTo = preflight.isAddition(firstVersion)
+      ? overlap.lastUnregister
+      : overlap.lastCallApplied;
+    if (overruledUpTo > this.#sequenceNumber) return this.#currentContact(firstVersion);
+    const refusal = preflight.refusalOf(firstVersion, this.#foundSet);
+    if (refusal !== undefined) return this.#refuse(firstVersion, refusal);
+    this.#replacedVersion = contacts.registrations.get(id);
+    overlap.lastCallApplied = Math.max(overlap.lastCallApplied, this.#sequenceNumber);
+    if (this.#replacedVersion === undefined) return this.publishNew(firstVersion, predecessor);
+    this.#announce(firstVersion);
+    // The update of a claim rejects instead, as does a call at a closed node.
+    if (this.claimSettings === undefined && this.deps.calls.closeError === undefined)
+      builder.warnIfDropped(firstVersion, this.#replacedVersion);
+    return undefined;
+  }
+
+  /**
+   * A claim rejects. `register` emits an event, as it does when holders refuse, and resolves to what others find. If no
+   * contact is known, it resolves to the refused one, because its type promises a contact with `data`.
+   */
+  #refuse(version: EncodedContact, refusal: Refusal): Contact {
+    if (this.claimSettings !== undefined) throw DisgoverError.from(refusal);
+    const { contacts, reports, self } = this.deps;
+    const { id } = version;
+    reports.registrationRefused({ id, holder: self.contact.id, code: refusal.code, detail: refusal.detail });
+    return this.#currentContact(contacts.knownSet(id, this.#foundSet) ?? version);
+  }
+
+  #buildFirstVersion(predecessor: EncodedContact | undefined): EncodedContact {
+    const { builder } = this.deps;
+    const update =
+      this.#original && predecessor && builder.nextOfCopy(this.#original, this.input, predecessor);
+    if (update === undefined) return builder.nextOf(predecessor, this.input);
+    // A retry, or a move to other relays, must not go back to the copied version.
+    this.#input = update.contact;
+    return update;
+  }
+
+  /** Announces the first version of a registration that this node did not have. */
+  protected publishNew(
+    version: EncodedContact,
+    _predecessor: EncodedContact | undefined,
+  ): Contact | undefined {
+    (this.overlap as Overlap).isTentative = true;
+    return this.#announce(version);
+  }
+
+  /** Whether no other `register` or `unregister` of the id has begun since this call. */
+  protected get isLatestCall(): boolean {
+    return this.overlap?.lastCallBegun === this.#sequenceNumber;
+  }
+
+  /** The known contact that the new version must supersede. */
+  #predecessor(id: ContactId): EncodedContact | undefined {
+    const { contacts } = this.deps;
+    // Another host may have taken over our claim. An update must not beat that host's contact, so we build it on
+    // our own last version, not on the newest one that we know.
+    if (this.#isUpdateOfClaim) return contacts.registrations.get(id);
+    return contacts.latestVersion(id, this.claimSettings?.endedPredecessor);
+  }
+
+  /** Stores and announces the version, or fails the call if the node has closed. */
+  #announce(version: EncodedContact): undefined {
+    this.signal?.throwIfAborted();
+    this.#phase = { name: 'announcing', version };
+    this.#attempts++;
+    const { closeError } = this.deps.calls;
+    if (closeError === undefined) registerVersion(this.deps, version, this);
+    else this.onAbort(closeError);
+  }
+
+  /** Begins the call at once, and so before any of the application's calls that are still queued. */
+  protected runInBackground(call: UnregisterCall | RegisterCall): void {
+    call.begin();
+    call.result.catch((error) => {
+      if (error?.code !== 'ERR_CLOSED') this.deps.reports.fault(error);
+    });
+  }
+
+  /** The id's current contact, or `version` if a later call has unregistered the id. */
+  #currentContact(version: EncodedContact): Contact {
+    const current = this.deps.contacts.registeredValue(version.id) ?? version;
+    const { contact } = current;
+    rememberReturned(contact);
+    current.forgetParsed(); // saves memory with many registrations (bench: `memory`)
+    return contact;
+  }
+}

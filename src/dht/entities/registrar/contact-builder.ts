@@ -1,0 +1,318 @@
+// Builds a contact from the application's fields, this node's address, and the arbiter's version fields.
+
+import type { Contact, GivenContact } from '../../../base/contracts/contact.js';
+import { DisgoverError, Refusal } from '../../../base/errors.js';
+import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../../base/id/contact-id.js';
+import { idOfName, looksLikeName } from '../../../base/id/name.js';
+import { misplacedAddress } from '../../../base/misplaced-address.js';
+import { wallClock } from '../../../base/runtime/wall-clock.js';
+import { haveSameAddresses } from '../../../base/wire/addresses.js';
+import { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { checkObject, descriptorsOf, givenId, lacksAddressType, withId } from '../../contact-input.js';
+import type { Relays } from '../relay/relays.js';
+import { contains, differsOnlyInDefaults, isSame } from './contact-match.js';
+import type { RegistrarDeps } from './deps.js';
+
+const RANDOM_ID_BYTES = 20;
+/** Signed contacts reserve 20-byte ids for those derived from public keys, so random ids need another length. */
+const SIGNED_RANDOM_ID_BYTES = 24;
+
+/** Options that users put into a contact by mistake, each with the advice for its warning. */
+const MISPLACED_OPTIONS = [
+  { field: 'ttl', advice: 'pass it as an option, in milliseconds: register(contact, { ttlMs })' },
+  { field: 'ttlMs', advice: 'pass it as an option: register(contact, { ttlMs })' },
+  { field: 'leaseMs', advice: 'pass it as an option: claim(contact, { leaseMs })' },
+  { field: 'check', advice: 'only an agent runs checks: register(contact, { check }) of AgentClient' },
+  { field: 'standby', advice: 'only an agent keeps standbys: register(contact, { standby }) of AgentClient' },
+] as const;
+
+export class ContactBuilder {
+  readonly #deps: RegistrarDeps;
+  readonly #relays: Pick<Relays, 'addresses'>;
+
+  constructor(deps: RegistrarDeps, relays: Pick<Relays, 'addresses'>) {
+    this.#deps = deps;
+    this.#relays = relays;
+    for (const detail of deps.options.arbiter.warnings ?? [])
+      deps.reports.warn(new DisgoverError('BAD_OPTION', detail));
+  }
+
+  /**
+   * Validates and encodes the argument of `register`, and gives it an id if it has none. Drops `transport`, so
+   * that a contact returned by `find` can be registered at this node's address.
+   * @throws `ERR_BAD_CONTACT`, `ERR_BAD_ID` and the like.
+   */
+  read(contact: unknown): EncodedContact {
+    const { self } = this.#deps;
+    const input = checkObject(contact);
+    const id = parseContactId(givenId(input) ?? this.#idFor(input));
+    if (id === self.contact.id)
+      throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
+    const encoded = this.#encodeWithoutAddress(id, this.#ownPartOf(id, input));
+    this.#warnOfMisplacedOptions(input);
+    const misplaced = misplacedAddress(input);
+    if (misplaced !== undefined) this.#deps.reports.warn(misplaced);
+    if (givenId(input) === id && looksLikeName(id)) {
+      const detail = `the id "${id}" looks like a name, but find({ name }) will miss it: register { name: "${id}" }`;
+      this.#deps.reports.warn(new DisgoverError('BAD_ID', detail));
+    }
+    return encoded;
+  }
+
+  /** Whether the id looks like one that `read` picks in a group with signed contacts. */
+  hasRandomSignedId(input: EncodedContact): boolean {
+    return input.idBytes.length === SIGNED_RANDOM_ID_BYTES && nameIn(input.contact) === undefined;
+  }
+
+  #warnOfMisplacedOptions(input: GivenContact): void {
+    for (const { field, advice } of MISPLACED_OPTIONS) {
+      if (!Object.hasOwn(input, field) || input[field] === undefined) continue;
+      const detail = `the field ${field} of a contact is only stored; ${advice}`;
+      this.#deps.reports.warn(new DisgoverError('OPTION_IN_CONTACT', detail));
+    }
+  }
+
+  /** Validates and encodes the argument of `unregister`. @throws as `read`. */
+  readWithdrawal(contact: unknown): EncodedContact {
+    const input = checkObject(withId(contact));
+    if (!Object.hasOwn(input, 'id')) throw new DisgoverError('BAD_CONTACT', 'id is missing');
+    // An address without a type cannot come from a node. `register` ignores it, so it tells no versions apart.
+    const ignored = lacksAddressType(input) ? descriptorsOf({ transport: undefined }) : {};
+    const properties = { ...descriptorsOf(input), ...ignored };
+    const largeSet = this.#largeSetIn(properties);
+    return largeSet ? this.#deps.arbitration.largeSets.abridge(largeSet) : this.#encode(properties);
+  }
+
+  #largeSetIn(properties: PropertyDescriptorMap): EncodedContact | undefined {
+    const { largeSets } = this.#deps.arbitration;
+    const id: unknown = properties.id?.value;
+    if (typeof id !== 'string' || largeSets.rulesOf(id) === undefined) return undefined;
+    return largeSets.recognize(Object.create(Object.prototype, properties));
+  }
+
+  /**
+   * An application may register a set that it has found, with or without changes. If that is too large for one host, the
+   * elements of the other hosts are left out. A contact counts as found if it has a `transport`.
+   */
+  #ownPartOf(id: ContactId, input: GivenContact): GivenContact {
+    const { arbitration, contacts } = this.#deps;
+    const rules = arbitration.largeSets.rulesOf(id);
+    if (rules === undefined || !Object.hasOwn(input, 'transport')) return input;
+    const found = this.#largeSetIn({ ...descriptorsOf(input), ...descriptorsOf({ id }) });
+    const known = found && contacts.knownSet(id, contacts.cache.incumbent(id)?.contact);
+    if (found === undefined || known === undefined) return input;
+    return rules.ownPartOf(found.contact, known.contact, contacts.registrations.get(id)?.contact);
+  }
+
+  /**
+   * The version that `unregister(input)` shows to the arbiter. The arbiter's defaults make a first version of a contact
+   * that has none. But a registration that follows an ended one has a later version, without ever being updated. So a
+   * contact that equals our registration, apart from what the node fills in, stands for it.
+   */
+  versionToEnd(input: EncodedContact): EncodedContact {
+    const { contacts } = this.#deps;
+    const filled = this.fill(input.draft(), undefined);
+    const registration = contacts.registrations.get(input.id);
+    if (registration === undefined || !contacts.hasNewerRegistration(filled)) return filled;
+    return this.#standsFor(input, filled, registration) ? registration : filled;
+  }
+
+  #standsFor(input: EncodedContact, filled: EncodedContact, registration: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    // A contact to which we had nothing to add may be another host's. Otherwise we ignore its address, as `register` does.
+    if (input.equals(filled) && !haveSameAddresses(input, registration)) return false;
+    // Our registration of a set without leases also has the elements of our earlier calls.
+    const isAddition =
+      input.contact.data !== undefined &&
+      arbitration.isKnownToMerge(filled) &&
+      !arbitration.isLeasedSet(filled) &&
+      contains(registration.contact.data, filled.contact.data);
+    // `withId` has replaced the name with the id.
+    const ignored = { transport: null, name: null, ...(isAddition && { data: null }) };
+    return differsOnlyInDefaults(
+      { data: {}, ...input.contact, ...ignored },
+      { ...filled.contact, ...ignored },
+      { ...registration.contact, ...ignored },
+    );
+  }
+
+  /**
+   * Adds the fields that the application leaves out: our address (or those of our relays), and the arbiter's
+   * fields for the version after `previousVersion`. May mutate `input`.
+   * @throws if the arbiter's `defaults` function throws.
+   */
+  fill(input: Contact, previousVersion: EncodedContact | undefined): EncodedContact {
+    const { self } = this.#deps;
+    const { addresses } = this.#relays;
+    const transport = self.contact.contact.transport ?? (addresses.length > 0 ? addresses : undefined);
+    const signingTime = previousVersion === undefined ? undefined : this.#timestampOfClaim(previousVersion);
+    return self.completeContact(input, transport, previousVersion, signingTime);
+  }
+
+  /** Builds the version of the application's contact that follows `previousVersion`. */
+  nextOf(previousVersion: EncodedContact | undefined, input: EncodedContact): EncodedContact {
+    const asWritten = this.fill(input.draft(), previousVersion);
+    if (previousVersion === undefined) return asWritten;
+    if (!hasMetadataCopiedFrom(previousVersion, input) || asWritten.equals(previousVersion)) return asWritten;
+    // The application has passed an edited copy, such as `{ ...found, data }`, which still has the old version. So
+    // we remove the arbiter's fields, and let the arbiter fill them in again.
+    const withNewVersion = this.fill(this.#withoutArbiterFields(input, previousVersion), previousVersion);
+    // An arbiter that does not increment versions may have filled in a lower one. Then keep the copied version.
+    return this.#deps.arbitration.prefersStored(previousVersion, withNewVersion) ? asWritten : withNewVersion;
+  }
+
+  /**
+   * Gives an edited copy of `original` the version after `latest`. Returns `undefined` if the copy must keep its
+   * version: the application has set it, or the latest version is not our own. `nextOf` then applies.
+   */
+  nextOfCopy(original: Contact, input: EncodedContact, latest: EncodedContact): EncodedContact | undefined {
+    const { contacts, arbitration } = this.#deps;
+    const { id } = input;
+    const registration = contacts.registrations.get(id);
+    if (original.id !== id || registration === undefined || hasMetadataCopiedFrom(latest, input))
+      return undefined;
+    if (!haveSameAddresses(latest, registration) || contacts.hasNewerVersion(registration)) return undefined;
+    const unversioned = this.#withoutArbiterFields(input, latest);
+    const versionFields = Object.keys(input.contact).filter((name) => !Object.hasOwn(unversioned, name));
+    if (versionFields.length === 0 || !haveSameFields(versionFields, input, EncodedContact.from(original)))
+      return undefined;
+    const next = this.fill(unversioned, latest);
+    return arbitration.prefersStored(latest, next) ? undefined : next;
+  }
+
+  /** Warns if we have just registered `update`, but the arbiter has kept the content of our `previous` registration. */
+  warnIfDropped(update: EncodedContact, previous: EncodedContact): void {
+    if (!this.#isDropped(update, previous)) return;
+    const detail =
+      "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
+      'leave out any old version, or unregister(id) first. A set without leases only grows';
+    this.#deps.reports.warn(new DisgoverError('SUPERSEDED', detail));
+  }
+
+  #isDropped(update: EncodedContact, previous: EncodedContact): boolean {
+    const { contacts, arbitration } = this.#deps;
+    const result = contacts.registrations.get(update.id);
+    if (result === undefined || result.equals(update)) return false;
+    if (!arbitration.isKnownToMerge(update)) return result.equals(previous);
+    // A full set has its own warning.
+    if (contains(result.contact.data, update.contact.data) || arbitration.hasNoRoomFor(result, update))
+      return false;
+    const isOldVersion =
+      !haveSameFields(metadataNamesOf(update), update, result) && contacts.hasNewerRegistration(update);
+    return isOldVersion || haveSameFields(['data'], result, previous);
+  }
+
+  #withoutArbiterFields(input: EncodedContact, previousVersion: EncodedContact): Contact {
+    const { id, data, ...metadata } = input.contact;
+    // To learn which fields the arbiter adds, let it complete a contact that has only an id.
+    const arbiterFields = this.fill({ id }, previousVersion).contact;
+    const applicationFields = Object.entries(metadata).filter(
+      ([name]) => !Object.hasOwn(arbiterFields, name),
+    );
+    const idAndData = data === undefined ? { id } : { id, data };
+    return EncodedContact.from({ ...idAndData, ...Object.fromEntries(applicationFields) }).draft();
+  }
+
+  /**
+   * Builds the contact for a retry after `winner` has superseded ours.
+   * @throws if the arbiter's defaults throw.
+   */
+  nextAgainst(winner: EncodedContact, input: EncodedContact): EncodedContact {
+    if (haveSameFields(['data'], input, winner)) return this.nextOf(winner, input);
+    // Our data differs from the winner's. If the application has given the same version as the winner has, the two
+    // are concurrent changes, and the arbiter must choose. So we avoid `nextOf`, which would raise our version.
+    return this.fill(input.draft(), winner);
+  }
+
+  /**
+   * Builds the withdrawal of our contact. Returns `undefined` if the arbiter throws. The replicas are then left to
+   * expire.
+   */
+  withdrawalOf(ourContact: EncodedContact): EncodedContact | undefined {
+    try {
+      return this.#deps.self.withdrawalOf(ourContact);
+    } catch (error) {
+      this.#deps.reports.fault(error);
+      return undefined;
+    }
+  }
+
+  /**
+   * Updates of a claimed contact are signed with the timestamp of the claim. Returns that timestamp, or
+   * `undefined` if `previousVersion` is not our current, claimed and signed contact.
+   */
+  #timestampOfClaim(previousVersion: EncodedContact): number | undefined {
+    const { admission, claimHooks, contacts } = this.#deps;
+    const { id } = previousVersion;
+    if (!claimHooks?.ownerships.isEstablished(id)) return undefined;
+    if (previousVersion !== contacts.registrations.get(id)) return undefined;
+    // Keep the claim's timestamp, because another host may have taken over unnoticed. Among signed contacts the
+    // latest wins, so an update that is signed with the current time would supersede the new owner's contact.
+    const mayBeSigned = admission?.appliesTo(id);
+    return mayBeSigned ? previousVersion.stamp : undefined;
+  }
+
+  /**
+   * Derives an id from the name, or picks a random id. An invalid name only causes a warning, because the
+   * application may be using `name` as an ordinary field.
+   */
+  #idFor(input: GivenContact): ContactId {
+    if (!Object.hasOwn(input, 'name')) return this.#randomId();
+    const name = nameIn(input);
+    const id = name === undefined ? undefined : idOfName(name);
+    if (id !== undefined) return id;
+    const expected = name === undefined ? 'a string' : '1 to 255 bytes of UTF-8';
+    this.#deps.reports.warn(
+      new DisgoverError('NAME_WITHOUT_ID', `a name must be ${expected}: the id is random`),
+    );
+    return this.#randomId();
+  }
+
+  #randomId(): ContactId {
+    const { runtime, arbiterAdmission } = this.#deps.options;
+    const length = arbiterAdmission === undefined ? RANDOM_ID_BYTES : SIGNED_RANDOM_ID_BYTES;
+    return contactIdOfBytes(runtime.randomBytes(length));
+  }
+
+  #encodeWithoutAddress(id: ContactId, input: GivenContact): EncodedContact {
+    // Plain objects have a fast path. Anything else is read through its property descriptors.
+    if (Object.getPrototypeOf(input) === Object.prototype) {
+      const encoded = EncodedContact.encodeEntity(id, input);
+      if (encoded instanceof EncodedContact) return encoded;
+    }
+    return this.#encode({ ...descriptorsOf(input), ...descriptorsOf({ id, transport: undefined }) });
+  }
+
+  #encode(properties: PropertyDescriptorMap): EncodedContact {
+    const { runtime, arbiterDefaults, identity } = this.#deps.options;
+    const encoded = EncodedContact.encode(Object.create(Object.prototype, properties));
+    if (!(encoded instanceof Refusal)) return encoded;
+    // `arbiterDefaults` throws a more helpful error than ours if the invalid number is the contact's version, or if
+    // the contact is a whole set. So we call it first, only to let it throw.
+    if (encoded.code === 'BAD_NUMBER' || this.#largeSetIn(properties) !== undefined)
+      arbiterDefaults(Object.create(Object.prototype, properties), {
+        now: wallClock(runtime),
+        known: undefined,
+        identity,
+      });
+    throw DisgoverError.from(encoded);
+  }
+}
+
+/** Whether `input` has fields besides its id and data, and all of them have the same values in `original`. */
+function hasMetadataCopiedFrom(original: EncodedContact, input: EncodedContact): boolean {
+  const metadataNames = metadataNamesOf(input);
+  return metadataNames.length > 0 && haveSameFields(metadataNames, input, original);
+}
+
+function metadataNamesOf({ contact }: EncodedContact): string[] {
+  return Object.keys(contact).filter((name) => name !== 'id' && name !== 'data');
+}
+
+function haveSameFields(
+  fields: readonly string[],
+  { contact: a }: EncodedContact,
+  { contact: b }: EncodedContact,
+): boolean {
+  return fields.every((name) => isSame(a[name], b[name]));
+}

@@ -1,0 +1,70 @@
+// Checks a new version of a registration before it is stored or published.
+//
+// Problem: a new version replaces the host's earlier one at once. If holders then refuse it, the id is left without a
+// valid contact, and their responses carry only a code. And a full set makes room for a new element by dropping an old
+// one, because an arbiter must give the same result in any order of arrival.
+//
+// So the host itself runs `arbiterAdmission` first, and tries its elements on the set that it has read from the holders.
+//
+// Invariant: a version that is refused here changes nothing, and its caller is told why. So a set without leases drops an
+// element only if a host did not see it full: it raced with others beyond the set's margin, reached no holder, or runs a
+// release up to 0.7. The holders then tell the element's host (`contacts/replicas.ts`).
+
+import { Refusal } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { RegistrarDeps } from './deps.js';
+import type { Winners } from './winners.js';
+
+export class Preflight {
+  readonly #deps: RegistrarDeps;
+  readonly #winners: Pick<Winners, 'readFromHolders'>;
+
+  constructor(deps: RegistrarDeps, winners: Pick<Winners, 'readFromHolders'>) {
+    this.#deps = deps;
+    this.#winners = winners;
+  }
+
+  /** Whether the contact adds to a set without leases, which must be read first. */
+  isAddition(contact: EncodedContact): boolean {
+    return this.#deps.arbitration.isGrowOnlySet(contact);
+  }
+
+  /** The holders' set, if there is one and they respond. Never rejects. */
+  async readSet(id: ContactId): Promise<EncodedContact | undefined> {
+    const found = await this.#winners.readFromHolders(id);
+    return found === 'failed' ? undefined : found?.contact;
+  }
+
+  /** Why the version must not be published. `foundSet` is the result of `readSet`. */
+  refusalOf(version: EncodedContact, foundSet: EncodedContact | undefined): Refusal | undefined {
+    const { admission, arbitration, contacts, self } = this.#deps;
+    const previous = contacts.registrations.get(version.id);
+    const refusal = admission?.refusalOfOwn(version, previous, self.contact.id);
+    if (refusal !== undefined || !this.isAddition(version)) return refusal;
+    const set = contacts.knownSet(version.id, foundSet);
+    const mismatch = set && arbitration.mismatchOf(set, version);
+    if (mismatch !== undefined) return new Refusal('BAD_CONTACT', mismatch);
+    if (set !== undefined && !this.#hasRoom(set, version))
+      return new Refusal(
+        'SET_FULL',
+        'the set has no room for the new elements: split it among several names',
+      );
+    if (version.isLarge || (previous !== undefined && arbitration.decide(previous, version).isLarge))
+      return new Refusal(
+        'SET_FULL',
+        `this host's elements, with its earlier ones, exceed ${limits.contactBytes} B or ${limits.jsonKeys} elements: add the new ones at another host`,
+      );
+    return undefined;
+  }
+
+  /** Whether the set takes all elements of `part`, and keeps its own. */
+  #hasRoom(set: EncodedContact, part: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    if (arbitration.hasNoRoomFor(set, part)) return false;
+    const merged = arbitration.decide(set, part);
+    if (arbitration.hasNoRoomFor(merged, set)) return false;
+    return !arbitration.largeSets.rulesOf(part.id)?.growsIntoMargin(set.contact, merged.contact);
+  }
+}

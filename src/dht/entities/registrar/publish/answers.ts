@@ -1,0 +1,267 @@
+// Handles the holders' responses to the contacts that we send them. A response lists conflicts: other contacts
+// that the holder has or had for the same ids. The arbiter compares those with ours.
+
+import { type FaultCode, Refusal } from '../../../../base/errors.js';
+import { limits } from '../../../../base/limits.js';
+import { haveSameAddresses, isRelayedOnly } from '../../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import type { Nodes } from '../../../../base/wire/messages.js';
+import { expiryOf } from '../../confirm/wire-copies.js';
+import { asMerge, type Copy, unconfirmedCopy } from '../../contacts/copy.js';
+import type { RegistrarDeps } from '../deps.js';
+import { type Receipt, receiptOf } from './acks.js';
+import type { Redelivery } from './redelivery.js';
+
+/**
+ * The codes with which a holder refuses a valid contact because it conflicts with another contact of the id.
+ */
+export const CONFLICT_CODES: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
+
+export interface AnswersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'admission'> {
+  readonly now: () => number;
+  readonly redelivery: Pick<Redelivery, 'toHolder' | 'toHost' | 'flush'>;
+  /** How many holders an id has. */
+  readonly holderCount: () => number;
+  /** A holder has answered with an invalid contact. */
+  readonly onBadAnswer: (holder: EncodedContact, refusal: Refusal) => void;
+  readonly onReceipt: (
+    sentContacts: readonly EncodedContact[],
+    holder: EncodedContact,
+    receipt: Receipt,
+  ) => void;
+  /** A holder has reported an unsigned contact that ours beats, and one of the two lists relays. */
+  readonly onBeaten?: (otherContact: EncodedContact) => void;
+  /** A live holder refuses to store our contact. */
+  readonly onNotHeld: (ourContact: EncodedContact, holder: EncodedContact, code: FaultCode) => void;
+  /**
+   * Called when holders reject our registration, for one of these reasons:
+   * - another host has claimed the id;
+   * - most holders know a later signed version, or know another key pair as the id's owner;
+   * - most holders cannot reach us.
+   */
+  readonly onRejected: (ourContact: EncodedContact, code: FaultCode) => void;
+}
+
+/** Whether a conflicting contact comes from one host, or may be a merge of several hosts' contacts. */
+type ConflictOrigin = 'singleHost' | 'possibleMerge';
+
+/** Handles the responses to one send, whether of one contact or of many. */
+export class Answers {
+  readonly #deps: AnswersDeps;
+  // How many holders have refused each contact, by code.
+  readonly #refusals = new WeakMap<EncodedContact, Partial<Record<FaultCode, number>>>();
+
+  constructor(deps: AnswersDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Handles the response to a request that carried one contact: records the holder's refusals, the conflicts, and
+   * the contact that the holder now stores. Reports a holder that seems to use a different arbiter.
+   */
+  handleSingle(response: Nodes, holder: EncodedContact, ourContact: EncodedContact): void {
+    const sentContacts = [ourContact];
+    this.#handleReceipt(response, holder, sentContacts);
+    this.#handleRefusals(response, holder, sentContacts);
+    for (const otherContact of response.conflicts) {
+      if (otherContact.id !== ourContact.id || !this.#isStillRegistered(ourContact)) continue;
+      this.#handleSingleConflict(ourContact, otherContact, holder, response);
+      ourContact.forgetParsed(); // saves memory with many registrations
+    }
+    const holdsOtherContact = this.recordReturnedContact(ourContact, response, holder);
+    if (holdsOtherContact && this.#suggestsOtherArbiter(ourContact, response))
+      this.#deps.onNotHeld(ourContact, holder, 'ARBITER_MISMATCH');
+  }
+
+  /** Handles a holder's response to the announce of a batch of contacts. */
+  handleBatch(response: Nodes, holder: EncodedContact, sentContacts: readonly EncodedContact[]): void {
+    this.#handleReceipt(response, holder, sentContacts);
+    this.#handleRefusals(response, holder, sentContacts);
+    if (response.conflicts.length === 0) return;
+    const sentById = new Map(sentContacts.map((contact) => [contact.id, contact]));
+    for (const otherContact of response.conflicts) {
+      const ourContact = sentById.get(otherContact.id);
+      if (ourContact === undefined || !this.#isStillRegistered(ourContact)) continue;
+      // A holder reports our own contact as a conflict only if it remembers that contact as withdrawn.
+      if (otherContact.equals(ourContact)) this.#recordAsWithdrawn(otherContact, holder);
+      else this.#handleConflict(ourContact, otherContact, holder, 'possibleMerge');
+      ourContact.forgetParsed(); // saves memory with many registrations
+    }
+  }
+
+  #handleReceipt(response: Nodes, holder: EncodedContact, sentContacts: readonly EncodedContact[]): void {
+    const receipt = receiptOf(response);
+    // A holder that has not verified our address may never store the contacts, so send them again later.
+    if (receipt === 'deferred') for (const { id } of sentContacts) this.#deps.redelivery.toHolder(holder, id);
+    this.#deps.onReceipt(sentContacts, holder, receipt);
+  }
+
+  #handleRefusals(response: Nodes, holder: EncodedContact, sentContacts: readonly EncodedContact[]): void {
+    if (response.dialBackFailed) this.#onHolderCannotReachUs(sentContacts[0] as EncodedContact, holder);
+    for (const ourContact of contactsAt(response.declined, sentContacts))
+      this.#onHolderFull(ourContact, holder);
+    for (const ourContact of contactsAt(response.setFull, sentContacts))
+      this.#deps.onNotHeld(ourContact, holder, 'SET_FULL');
+    for (const ourContact of contactsAt(response.takenOver, sentContacts))
+      this.handleRejection(ourContact, 'CLAIM_LOST');
+  }
+
+  #onHolderCannotReachUs(ourContact: EncodedContact, holder: EncodedContact): void {
+    this.#deps.onNotHeld(ourContact, holder, 'DIAL_FAILED');
+    const refusalCount = this.#countRefusal(ourContact, 'DIAL_FAILED');
+    if (this.#isMajority(refusalCount)) this.#deps.onRejected(ourContact, 'DIAL_FAILED');
+  }
+
+  #onHolderFull(ourContact: EncodedContact, holder: EncodedContact): void {
+    const refusalCount = this.#countRefusal(ourContact, 'TOO_MANY_CONTACTS');
+    if (this.#isMajority(refusalCount)) this.#deps.onNotHeld(ourContact, holder, 'TOO_MANY_CONTACTS');
+  }
+
+  /**
+   * Whether this version is still the registered one. If we have replaced it, its conflicts are ignored, because
+   * the new version gets its own announce.
+   */
+  #isStillRegistered(ourContact: EncodedContact): boolean {
+    return this.#deps.contacts.registrations.get(ourContact.id) === ourContact;
+  }
+
+  /**
+   * Records one of `response.conflicts`. Skips the holder's current contact: `recordReturnedContact` records that.
+   */
+  #handleSingleConflict(
+    ourContact: EncodedContact,
+    otherContact: EncodedContact,
+    holder: EncodedContact,
+    response: Nodes,
+  ): void {
+    const heldContact = response.exact?.contact;
+    // Holders also report contacts that they remember as withdrawn. This must be one of those if it equals our own
+    // contact, or if the holder currently stores no contact for the id.
+    if (otherContact.equals(ourContact) || heldContact === undefined)
+      return this.#recordAsWithdrawn(otherContact, holder);
+    if (heldContact.equals(otherContact)) return;
+    // Earlier releases do not send `copy`, and do not say which contacts are merges, so any of theirs may be one.
+    const holderMarksMerges = response.copy !== undefined;
+    this.#handleConflict(
+      ourContact,
+      otherContact,
+      holder,
+      holderMarksMerges ? 'singleHost' : 'possibleMerge',
+    );
+  }
+
+  #recordAsWithdrawn(withdrawnContact: EncodedContact, holder: EncodedContact): void {
+    const refusal = this.#deps.contacts.recordTombstone(withdrawnContact, holder);
+    this.#reportIfInvalid(refusal, holder);
+  }
+
+  /**
+   * Calls `onRejected` once enough holders have rejected our contact with this code. If writes to the id are checked,
+   * as with `signed()`, it takes a majority, because a holder could be lying. Otherwise one holder is enough,
+   * since a liar could just as well overwrite the contact.
+   */
+  handleRejection(ourContact: EncodedContact, code: FaultCode): void {
+    const { admission, onRejected } = this.#deps;
+    const needsMajority = admission?.appliesTo(ourContact.id);
+    if (!needsMajority || this.#isMajority(this.#countRefusal(ourContact, code)))
+      onRejected(ourContact, code);
+  }
+
+  /**
+   * If the holder has returned a different contact for our id, records it as a conflict. Returns whether it was
+   * recorded.
+   */
+  recordReturnedContact(ourContact: EncodedContact, response: Nodes, holder: EncodedContact): boolean {
+    if (response.exact === undefined) return false;
+    const { contact, ttlSeconds } = response.exact;
+    if (contact.id !== ourContact.id || contact.isLarge || contact.equals(ourContact)) return false;
+    const copy = unconfirmedCopy(contact, expiryOf(ttlSeconds, this.#deps.now()), response.copy);
+    const isMerge = this.#isReturnedContactMerged(response, ourContact);
+    return this.#recordConflict(ourContact, isMerge ? asMerge(copy) : copy, holder) === undefined;
+  }
+
+  /** Returns a Refusal if the holder's copy is rejected. Reports a set that has no room for our elements. */
+  #recordConflict(ourContact: EncodedContact, copy: Copy, holder: EncodedContact): Refusal | undefined {
+    const { contacts, arbitration, onNotHeld } = this.#deps;
+    const refusal = contacts.recordConflict(copy, holder);
+    this.#reportIfInvalid(refusal, holder);
+    if (refusal === undefined && arbitration.hasNoRoomFor(copy.contact, ourContact))
+      onNotHeld(ourContact, holder, 'SET_FULL');
+    return refusal;
+  }
+
+  /** Whether the holder's arbiter has merged the returned contact from those of several hosts. */
+  #isReturnedContactMerged(response: Nodes, ourContact: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    // Earlier releases do not send `copy.isMerge`, so guess from whether our own arbiter is known to merge.
+    if (response.copy === undefined) return arbitration.isKnownToMerge(ourContact);
+    return response.copy.isMerge && arbitration.mayMerge(ourContact.id);
+  }
+
+  /** Counts one more refusal, and returns how many holders have now refused the contact with this code. */
+  #countRefusal(ourContact: EncodedContact, code: FaultCode): number {
+    const counts = this.#refusals.get(ourContact) ?? {};
+    const count = (counts[code] ?? 0) + 1;
+    this.#refusals.set(ourContact, { ...counts, [code]: count });
+    return count;
+  }
+
+  #isMajority(count: number): boolean {
+    return count > this.#deps.holderCount() / 2;
+  }
+
+  /** Records a conflicting contact that a holder has reported, and tells its host if ours supersedes it. */
+  #handleConflict(
+    ourContact: EncodedContact,
+    otherContact: EncodedContact,
+    holder: EncodedContact,
+    origin: ConflictOrigin,
+  ): void {
+    const { arbitration, now } = this.#deps;
+    const isMerge = origin === 'possibleMerge' && arbitration.isKnownToMerge(ourContact);
+    const copy = unconfirmedCopy(otherContact, now() + limits.registrationMs);
+    const refusal = this.#recordConflict(ourContact, isMerge ? asMerge(copy) : copy, holder);
+    // An older signed version is not recorded, but its host must still be told that our contact has won.
+    const isOlderSignedVersion = refusal?.code === 'STALE_SEQ';
+    if (refusal === undefined || isOlderSignedVersion) this.#notifyHostIfBeaten(otherContact, ourContact);
+  }
+
+  #notifyHostIfBeaten(otherContact: EncodedContact, ourContact: EncodedContact): void {
+    const { arbitration, redelivery } = this.#deps;
+    if (arbitration.decide(otherContact, ourContact) !== ourContact) return;
+    // The contacts that make up a set are merged, so no host loses.
+    if (arbitration.isLeasedSet(ourContact)) return;
+    if (!haveSameAddresses(otherContact, ourContact)) redelivery.toHost(otherContact);
+    if ([ourContact, otherContact].some(isRelayedOnly) && !this.#deps.admission?.appliesTo(ourContact.id))
+      this.#deps.onBeaten?.(otherContact);
+  }
+
+  /** Whether the holder kept a contact that our arbiter would have replaced, which suggests different arbiters. */
+  #suggestsOtherArbiter(ourContact: EncodedContact, { exact, conflicts, copy }: Nodes): boolean {
+    const heldContact = conflicts.find((otherContact) => exact?.contact.equals(otherContact));
+    if (heldContact === undefined || copy?.isMerge) return false;
+    // In a cluster, holders respond from the shared list of registrations. That list may still show our contact
+    // as unhealthy or in maintenance mode, so a different contact proves nothing.
+    if (this.#deps.contacts.isClusterMember) return false;
+    const { arbitration } = this.#deps;
+    // Try both orders, since the arbiter may break a tie by which contact arrived first.
+    return (
+      arbitration.decide(heldContact, ourContact) !== heldContact &&
+      arbitration.decide(ourContact, heldContact) !== heldContact
+    );
+  }
+
+  /** Reports the holder if we have refused its contact as invalid, rather than as merely conflicting. */
+  #reportIfInvalid(refusal: Refusal | undefined, holder: EncodedContact): void {
+    if (refusal instanceof Refusal && !CONFLICT_CODES.has(refusal.code))
+      this.#deps.onBadAnswer(holder, refusal);
+  }
+}
+
+/** The sent contacts that a response refers to by index. Indexes that are out of range are ignored. */
+function contactsAt(
+  indexes: readonly number[] | undefined,
+  sentContacts: readonly EncodedContact[],
+): EncodedContact[] {
+  return indexes?.flatMap((index) => sentContacts[index] ?? []) ?? [];
+}

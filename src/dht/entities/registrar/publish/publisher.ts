@@ -1,0 +1,477 @@
+// Sends our contacts and their withdrawals, singly (`announce.ts`) or in bulk (`sweep.ts`). They go to the
+// holders, to our relays if we have any, and to hosts whose contacts have lost to ours.
+
+import { type DisgoverError, type FaultCode, isContactRefused } from '../../../../base/errors.js';
+import { provesExit } from '../../../../base/evidence.js';
+import { closestOf } from '../../../../base/id/closest-list.js';
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import { limits } from '../../../../base/limits.js';
+import type { Abortable } from '../../../../base/runtime/abort.js';
+import { TickBudget } from '../../../../base/runtime/tick-budget.js';
+import { addressesOf } from '../../../../base/wire/addresses.js';
+import { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import { framesOf } from '../../../../base/wire/frames.js';
+import type { NodesQuery } from '../../../../net/rpc/client.js';
+import { wasNotDialled } from '../../../../net/session/dial-policy.js';
+import { times } from '../../../times.js';
+import { lifetimeMsOf } from '../../contacts/copy.js';
+import type { Relays } from '../../relay/relays.js';
+import type { Overlaps } from '../calls/overlaps.js';
+import type { RegistrarDeps } from '../deps.js';
+import type { RelayedEntities } from '../relayed-entities.js';
+import { LastSweep } from '../sweep/last-sweep.js';
+import { Sweep, type SweepDeps, type SweepTask } from '../sweep/sweep.js';
+import type { Winners } from '../winners.js';
+import { type AckLevel, type OnSwept, receiptOf } from './acks.js';
+import { type AnnounceDeps, announce, announceQuery, withdraw } from './announce.js';
+import { Answers } from './answers.js';
+import { type Receiver, Redelivery } from './redelivery.js';
+import { SharedAnnounces } from './shared-announces.js';
+
+/** Sending in bulk saves requests once the average node is a holder of this many of the ids. */
+const MIN_IDS_PER_HOLDER = 2;
+/** A sweep does not wait for slow nodes if it includes a contact whose lifetime is this short. */
+const SHORT_LIFETIME_MS = 120_000;
+
+interface RegistrarParts {
+  readonly relays: Relays;
+  readonly relayed: RelayedEntities;
+  readonly winners: Winners;
+  readonly overlaps: Overlaps;
+}
+
+export class Publisher {
+  /** Set when the node closes, and all its registrations end. */
+  isWithdrawingAll = false;
+  readonly #deps: RegistrarDeps;
+  readonly #relays: Relays;
+  readonly #relayed: RelayedEntities;
+  readonly #reportedRefusals = new WeakMap<EncodedContact, Set<FaultCode>>();
+  readonly #winners: Winners;
+  readonly #overlaps: Overlaps;
+  readonly #redelivery: Redelivery;
+  readonly #sendDeps: SweepDeps & AnnounceDeps;
+  /** Reports one batch of sent ids per turn of the event loop, since each may resume a thousand waiting calls. */
+  readonly #batchBudget: TickBudget;
+  readonly #lastSweep: LastSweep;
+  #sharedAnnounces: SharedAnnounces | undefined;
+
+  constructor(deps: RegistrarDeps, { relays, relayed, winners, overlaps }: RegistrarParts) {
+    const { contacts, alarms } = deps;
+    const { runtime } = deps.options;
+    this.#deps = deps;
+    this.#relays = relays;
+    this.#relayed = relayed;
+    this.#batchBudget = new TickBudget(runtime, 1);
+    this.#winners = winners;
+    this.#overlaps = overlaps;
+    const now = () => runtime.now();
+    this.#redelivery = new Redelivery({
+      now,
+      alarms,
+      waitMs: () => deps.lookupRunner.patienceMs,
+      send: (receiver, announced) => this.#redeliver(receiver, announced),
+      registrationOf: (id) => contacts.registrations.get(id),
+    });
+    this.#sendDeps = this.#createSendDeps(now);
+    this.#lastSweep = new LastSweep(this.#sendDeps);
+  }
+
+  #createSendDeps(now: () => number): SweepDeps & AnnounceDeps {
+    const deps = this.#deps;
+    const { contacts, lookupRunner, alarms, arbitration, reports } = deps;
+    const { runtime } = deps.options;
+    return {
+      runtime,
+      alarms,
+      contacts,
+      lookupRunner,
+      findNode: (contact, query, signal) => deps.findNode(contact, query, { signal }),
+      arbitration,
+      now,
+      redelivery: this.#redelivery,
+      holderCount: () => Math.min(deps.options.replicas, deps.routing.size),
+      count: (metric) => reports.count(metric),
+      onBadAnswer: (holder, refusal) => reports.refused(holder.id, refusal),
+      onNotHeld: (ourContact, holder, code) => this.#reportRefusal(ourContact, holder, code),
+      admission: deps.admission,
+      onReceipt: (sentContacts, holder, receipt) =>
+        deps.claimHooks?.ownerships.onReceipt(sentContacts, holder.id, receipt),
+      onBeaten: (otherContact) => this.#overlaps.onBeaten(otherContact),
+      onRejected: (ourContact, code) => this.#onRejected(ourContact, code),
+    };
+  }
+
+  hasNodes(): boolean {
+    return this.#deps.routing.size > 0;
+  }
+
+  /** Whether `count` ids should be sent together in a sweep (see `sweep.ts`) rather than one by one. */
+  isWorthSweeping(count: number): boolean {
+    const { options, self, routing, contacts } = this.#deps;
+    if (count <= limits.announcesAtOnce) return false;
+    // A client-only node must check its relays before it announces each contact, so it announces them one by one.
+    // Once it has no registrations, only withdrawals are left to send, and those can go in bulk.
+    if (self.isClientOnly && contacts.registrations.size > 0) return false;
+    // Sending in bulk supports only one set of holders per id.
+    if (this.#hasHoldersPerTransport()) return false;
+    return count * options.replicas >= MIN_IDS_PER_HOLDER * routing.networkSize;
+  }
+
+  /** Whether some node lacks one of our transports. An id then has separate holders for each transport. */
+  #hasHoldersPerTransport(): boolean {
+    const { self, routing } = this.#deps;
+    return [...self.transportNames].some((name) => routing.hasNodeOutside(new Set([name])));
+  }
+
+  /**
+   * Sends our contact for the id to its holders and our relays, and looks for conflicting contacts. A client-only
+   * node first brings the contact up to date. Resolves to 'none' without sending if the id is no longer
+   * registered.
+   * @throws the errors of `announce` in `announce.ts`.
+   */
+  async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
+    const { contacts, self, options } = this.#deps;
+    if (self.isClientOnly) await this.#renewRelayed(id, signal);
+    const ourContact = contacts.registrations.get(id);
+    if (ourContact === undefined || signal.aborted) return 'none';
+    const sentAt = options.runtime.now();
+    const relaySends = this.#sendToRelays(announceQuery([ourContact]), signal);
+    const [ackLevel] = await Promise.all([this.#sendToHolders(ourContact, signal), relaySends]);
+    if (self.isClientOnly) this.#relayed.onAnnounced(ourContact);
+    const hasUndiallableNodes = await this.#findConflictsViaBridges([id]);
+    // If our contact is the only one, finds on this node can return it for a while without a lookup.
+    if (!hasUndiallableNodes && ackLevel === 'enough' && this.#isOnlyKnownContact(ourContact))
+      contacts.onAnnounceAcked(id, sentAt);
+    return ackLevel;
+  }
+
+  /** Whether `announce` needs no lookup for the id, and shares its requests with other such ids. */
+  isShareable(id: ContactId): boolean {
+    return this.#holdersForSharing(id) !== undefined;
+  }
+
+  async #sendToHolders(ourContact: EncodedContact, signal: Abortable): Promise<AckLevel> {
+    const holders = this.#holdersForSharing(ourContact.id);
+    if (holders !== undefined) {
+      this.#sharedAnnounces ??= new SharedAnnounces(this.#sendDeps);
+      const isDone = await this.#sharedAnnounces.send(ourContact, holders, signal);
+      this.#redeliverToSkippedHolders(ourContact, holders);
+      await this.#redelivery.flush();
+      signal.throwIfAborted();
+      if (isDone && !this.#mustReplaceAnyOf(holders)) return 'enough';
+    }
+    const start = this.#holdersFoundByClaim(ourContact.id);
+    if (start !== undefined) this.#redeliverToSkippedHolders(ourContact, start);
+    return announce(ourContact, this.#sendDeps, { signal, start });
+  }
+
+  /** A claim passes over an unresponsive holder. The other holders may never notice its absence, and so send it no copy. */
+  #redeliverToSkippedHolders({ id, key }: EncodedContact, holders: readonly EncodedContact[]): void {
+    const silentNodes = this.#deps.liveness.recentlySilentNodes();
+    if (silentNodes.length === 0) return;
+    for (const node of closestOf(key, [...holders, ...silentNodes], this.#deps.options.replicas))
+      if (silentNodes.includes(node)) this.#redelivery.toHolder(node, id);
+  }
+
+  #holdersForSharing(id: ContactId): readonly EncodedContact[] | undefined {
+    const { self, options, contacts, lookupRunner, admission } = this.#deps;
+    const holders = this.#holdersFoundByClaim(id)?.slice(0, options.replicas);
+    if (!holders?.length || self.isClientOnly || contacts.livingRival(id) !== undefined) return undefined;
+    // A holder refuses a signed version that it has already seen, so that could not be sent a second time.
+    if (admission?.appliesTo(id)) return undefined;
+    const eligible = holders.filter((holder) => lookupRunner.isEligible(holder));
+    return eligible.length === 0 || this.#mustReplaceAnyOf(holders) ? undefined : eligible;
+  }
+
+  /** The other holders may have dropped a vanished node long ago, so only we can choose its replacement, if there is one. */
+  #mustReplaceAnyOf(holders: readonly EncodedContact[]): boolean {
+    const { lookupRunner } = this.#deps;
+    return holders.some((holder) => !lookupRunner.isEligible(holder)) && !lookupRunner.isEveryNodeHolder;
+  }
+
+  /**
+   * The holders that our claim of the id has already found, so that an announce can start from them. With
+   * `undefined`, the announce starts from the routing table as usual.
+   */
+  #holdersFoundByClaim(id: ContactId): readonly EncodedContact[] | undefined {
+    const { self, claimHooks } = this.#deps;
+    // One list of holders is not enough for several transports, because each transport has its own.
+    if (self.transportNames.size !== 1) return undefined;
+    return claimHooks?.ownerships.holdersOf(id);
+  }
+
+  /** Whether our contact is still registered, and no other host's contact may beat it or be merged with it. */
+  #isOnlyKnownContact(ourContact: EncodedContact): boolean {
+    const { contacts, arbitration } = this.#deps;
+    if (this.#winners.needsConfirmation(ourContact.id)) return false;
+    if (contacts.registrations.get(ourContact.id) !== ourContact) return false;
+    // If the contact is a set, other hosts may have added elements that we have not seen.
+    return !arbitration.isLeasedSet(ourContact);
+  }
+
+  /** Sends the withdrawal to the holders and our relays. @throws the errors of `withdraw` in `announce.ts`. */
+  async withdraw(contact: EncodedContact, signal: Abortable): Promise<AckLevel> {
+    const relaySends = this.#sendToRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
+    const [ackLevel] = await Promise.all([withdraw(contact, this.#deps, { signal }), relaySends]);
+    return ackLevel;
+  }
+
+  /**
+   * Sends our contacts for the ids in bulk. After each batch, follows up on refusals and conflicts, and then calls
+   * `onSwept`. @throws the signal's reason.
+   */
+  async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
+    const { contacts } = this.#deps;
+    const answers = new Answers(this.#sendDeps);
+    // Refused contacts are sent again singly, because only a single send looks up the conflict behind a refusal.
+    // At most one entry per id of a batch.
+    const refusedContacts: EncodedContact[] = [];
+    const task: SweepTask = {
+      queryField: 'announced',
+      isUrgent: ids.some((id) => contacts.registrations.lifetimeMs(id) <= SHORT_LIFETIME_MS),
+      ids,
+      contactOf: (id) => contacts.registrations.get(id),
+      onAnswer: (response, holder, sentContacts) => answers.handleBatch(response, holder, sentContacts),
+      onRefused: (ourContact) => refusedContacts.push(ourContact),
+      onMissed: (holder, missedContacts) => {
+        for (const { id } of missedContacts) this.#redelivery.toHolder(holder, id);
+      },
+      onSwept: async (sweptIds, ackLevel) => {
+        await Promise.all([this.#announceEach(refusedContacts.splice(0), signal), this.#redelivery.flush()]);
+        await Promise.all([this.#findConflictsViaBridges(sweptIds), this.#batchBudget.next()]);
+        onSwept(sweptIds, ackLevel);
+      },
+    };
+    await new Sweep(task, this.#sendDeps, signal).run();
+  }
+
+  /** Withdraws the ids from their holders and our relays, in one sweep. @throws the signal's reason. */
+  withdrawMany(
+    contactOf: SweepTask['contactOf'],
+    ids: readonly ContactId[],
+    onSwept: OnSwept,
+    signal: Abortable,
+  ): Promise<void> {
+    const task: SweepTask = {
+      queryField: 'withdrawn',
+      isUrgent: true,
+      ids,
+      contactOf,
+      onSwept: async (sweptIds, ackLevel) => {
+        const relaySends = this.#withdrawFromRelays(sweptIds, contactOf, signal);
+        await Promise.all([...relaySends, this.#batchBudget.next()]);
+        onSwept(sweptIds, ackLevel);
+      },
+    };
+    if (this.#canWithdrawAllAtOnce())
+      return this.#lastSweep.run(task, this.#deps.routing.networkSize, signal);
+    return new Sweep(task, this.#sendDeps, signal).run();
+  }
+
+  /** Whether this node is closing, and can withdraw all its contacts from a holder with one request. */
+  #canWithdrawAllAtOnce(): boolean {
+    const mustSignEachWithdrawal = this.#deps.admission !== undefined;
+    const needsRelays = this.#deps.self.isClientOnly;
+    return this.isWithdrawingAll && !mustSignEachWithdrawal && !needsRelays;
+  }
+
+  /** Sends the withdrawals to all our relays, and returns one promise for each frame. */
+  #withdrawFromRelays(
+    ids: readonly ContactId[],
+    withdrawalOf: SweepTask['contactOf'],
+    signal: Abortable,
+  ): Promise<void>[] {
+    if (this.#relays.size === 0) return [];
+    const { key } = this.#deps.self.contact;
+    const withdrawals = ids.flatMap((id) => withdrawalOf(id) ?? []);
+    return Array.from(framesOf(withdrawals), (frame) =>
+      this.#sendToRelays({ target: { key }, withdrawn: frame }, signal),
+    );
+  }
+
+  /** Sends all registrations to one relay. Never rejects. */
+  async announceAllTo(relay: EncodedContact): Promise<void> {
+    const { key } = this.#deps.self.contact;
+    for (const announced of this.#relayed.batches())
+      await this.#sendToRelay(relay, { target: { key }, announced });
+  }
+
+  /**
+   * Sends our contact with the same id to the host of `otherContact`, and retries if that host does not answer.
+   */
+  announceToHostOf(otherContact: EncodedContact): void {
+    if (this.#deps.self.isAt(addressesOf(otherContact))) return;
+    this.#redelivery.toHost(otherContact);
+    void this.#redelivery.flush();
+  }
+
+  get redeliveries(): number {
+    return this.#redelivery.size;
+  }
+
+  close(): void {
+    this.#redelivery.close();
+  }
+
+  /**
+   * Holders that share no transport with us cannot report conflicts to us. If such nodes exist, runs a find for
+   * each id, which reaches them through a node with both transports (a bridge). Resolves to whether they exist.
+   */
+  async #findConflictsViaBridges(ids: readonly ContactId[]): Promise<boolean> {
+    if (!(await this.#deps.outOfReach.hasNodes())) return false;
+    await Promise.all(ids.map((id) => this.#findConflict(id)));
+    return true;
+  }
+
+  /**
+   * Runs a find for other hosts' contacts of an id that we have registered. Returns `undefined` if none is needed.
+   */
+  #findConflict(id: ContactId): Promise<unknown> | undefined {
+    const { contacts, arbitration } = this.#deps;
+    const ourContact = contacts.registrations.get(id);
+    if (ourContact === undefined) return undefined;
+    // Skip the find if we already know a contact that beats ours. Our next version must beat that contact even if
+    // it has been withdrawn, but a find that noticed the withdrawal would make us forget it.
+    if (this.#winners.winnerOver(id)) return undefined;
+    // A set's elements last only while their hosts confirm them, so for a set the find must ask the hosts too. For
+    // other contacts, asking the holders is enough.
+    if (arbitration.isLeasedSet(ourContact)) return this.#winners.confirmWinner(id);
+    return this.#winners.readFromHolders(id);
+  }
+
+  /** Holders have rejected this version. Tells our `register` calls or our claim, if that still applies. */
+  #onRejected(rejectedVersion: EncodedContact, code: FaultCode): void {
+    this.#overlaps.onRefused(rejectedVersion, code);
+    // A claim gets this code from `#reportRefusal`, which does not end an established claim.
+    if (code === 'ID_KEY_MISMATCH') return;
+    const { contacts, claimHooks } = this.#deps;
+    const currentVersion = contacts.registrations.get(rejectedVersion.id);
+    const isSameVersion = currentVersion === rejectedVersion;
+    // The stamp orders the registrations of an id. All versions that belong to one claim have the same stamp.
+    const isSameClaim = currentVersion?.stamp === rejectedVersion.stamp;
+    // `STALE_SEQ` says that one version is outdated. Other codes, such as `CLAIM_LOST`, apply to the whole claim.
+    const stillApplies = code === 'STALE_SEQ' ? isSameVersion : isSameClaim;
+    if (stillApplies) claimHooks?.ownerships.onRejected(rejectedVersion.id, code);
+  }
+
+  /** Emits `registrationRefused`, at most once per registration and code. */
+  #reportRefusal(ourContact: EncodedContact, holder: EncodedContact, code: FaultCode): void {
+    const { admission, contacts, claimHooks, reports, self } = this.#deps;
+    const reportedCodes = this.#reportedRefusals.get(ourContact) ?? new Set();
+    // Another key pair owns the id. Remember that even if no event is emitted.
+    if (code === 'ID_KEY_MISMATCH') contacts.markOwnedByOtherKey(ourContact);
+    if (reportedCodes.has(code) || !this.#isRefusalRelevant(ourContact, code)) return;
+    this.#reportedRefusals.set(ourContact, reportedCodes.add(code));
+    claimHooks?.ownerships.onRefused(ourContact.id, code);
+    const { id } = ourContact;
+    // A holder sends only the code. Given the other host's contact, our own admission function may know the reason.
+    const known = admission && (contacts.held.copiesOf(id)[0] ?? contacts.cache.incumbent(id))?.contact;
+    const ours = known && admission?.refusalOfOwn(ourContact, known, self.contact.id);
+    reports.registrationRefused({
+      id,
+      holder: holder.id,
+      code,
+      ...(ours?.code === code && { detail: ours.detail }),
+    });
+  }
+
+  /**
+   * A refusal is not worth reporting if it is temporary, or if our contact has been replaced, withdrawn or beaten.
+   */
+  #isRefusalRelevant(ourContact: EncodedContact, code: FaultCode): boolean {
+    const isTemporary = code === 'RATE_LIMITED';
+    if (isTemporary) return false;
+    const isStillRegistered = this.#deps.contacts.registrations.get(ourContact.id) === ourContact;
+    return isStillRegistered && this.#winners.winnerOver(ourContact.id) === undefined;
+  }
+
+  /** Brings a client-only node's contact up to date if needed, for example after its relays have changed. */
+  async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
+    const { contacts, reports, admission } = this.#deps;
+    await this.#relays.ensureRelays();
+    const ourContact = contacts.registrations.get(id);
+    if (ourContact === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
+    const mayBeSigned = admission?.appliesTo(id);
+    if (mayBeSigned) await this.#learnOfSuccessor(ourContact, signal);
+    else await announce(this.#relayed.updateAddresses(ourContact), this.#sendDeps, { signal });
+    const needsVersion = mayBeSigned
+      ? this.#relayed.isOutdated(id)
+      : this.#relayed.isBeatenByOldAddresses(id);
+    try {
+      if (needsVersion && !signal.aborted) this.#relayed.raiseVersion(id);
+    } catch (error) {
+      reports.fault(error); // the old version is announced instead
+    }
+  }
+
+  /** Announces the old version of a signed contact, so that the responses reveal whether another host has taken the id. */
+  async #learnOfSuccessor(ourContact: EncodedContact, signal: Abortable): Promise<void> {
+    const ackLevel = await announce(ourContact, this.#sendDeps, { signal, isResend: true });
+    if (this.#shouldAwaitMissingHolders(ourContact.id, ackLevel)) {
+      const retryAndResponseMs = 1.5 * times.redeliveryMs;
+      const maxWaitMs = lifetimeMsOf(ourContact) / 8; // the new version must arrive before the replicas expire
+      await this.#deps.alarms.sleep(Math.min(retryAndResponseMs, maxWaitMs));
+    }
+    await this.#findConflictsViaBridges([ourContact.id]);
+  }
+
+  /**
+   * Whether to retry the holders that did not acknowledge, before building a new version. After a partition, they
+   * may know that another host has taken the id.
+   */
+  #shouldAwaitMissingHolders(id: ContactId, ackLevel: AckLevel): boolean {
+    if (ackLevel === 'enough') return false;
+    // Never wait if we have claimed the id, because we look dead until the holders learn our new relays. Not
+    // waiting is safe here: if another host has taken over the claim, the holders refuse all our versions anyway.
+    return !this.#deps.claimHooks?.ownerships.has(id);
+  }
+
+  async #sendToRelays(query: NodesQuery, signal: Abortable): Promise<void> {
+    await Promise.all(this.#relays.contacts.map((relay) => this.#sendToRelay(relay, query, signal)));
+  }
+
+  /** Never rejects. */
+  #sendToRelay(relay: EncodedContact, query: NodesQuery, signal?: Abortable): Promise<unknown> {
+    return this.#deps.client.findNode(relay, query, { signal }).catch(() => {});
+  }
+
+  /** Announces a few at a time. Failures are ignored, since the next republish retries them. */
+  async #announceEach(contacts: readonly EncodedContact[], signal: Abortable): Promise<void> {
+    const remainingContacts = contacts.values();
+    const worker = async () => {
+      for (const ourContact of remainingContacts)
+        await announce(ourContact, this.#sendDeps, { signal }).catch(() => {});
+    };
+    await Promise.all(Array.from({ length: Math.min(contacts.length, limits.announcesAtOnce) }, worker));
+  }
+
+  /**
+   * Announces the contacts to one node. Resolves to true if they have arrived, or if a retry would be pointless.
+   * Resolves to false to ask for a retry: the node is unresponsive, or has not verified our address.
+   */
+  async #redeliver(receiver: Receiver, announced: readonly EncodedContact[]): Promise<boolean> {
+    const answers = new Answers(this.#sendDeps);
+    const query = { ...announceQuery(announced), exactWillDo: true };
+    const firstContact = announced[0] as EncodedContact;
+    try {
+      // A holder is given by its contact, and another host by its addresses.
+      if (receiver instanceof EncodedContact) {
+        const response = await this.#deps.findNode(receiver, query, {});
+        if (announced.length === 1) answers.handleSingle(response, receiver, firstContact);
+        else answers.handleBatch(response, receiver, announced);
+        void this.#redelivery.flush();
+        return receiptOf(response) !== 'deferred';
+      }
+      // The receiver is a host that has lost to us. Ignore `response.conflicts`: it lists the losing contact, so
+      // we would notify the same host again.
+      return await this.#deps.client.findNode(receiver, query, {}, (response, { peer }) => {
+        answers.recordReturnedContact(firstContact, response, peer as EncodedContact);
+        return receiptOf(response) !== 'deferred';
+      });
+    } catch (error) {
+      // A retry is pointless if the node has refused the contact, has exited, or is one that we cannot dial.
+      return isContactRefused(error) || provesExit(error) || wasNotDialled(error as DisgoverError);
+    }
+  }
+}

@@ -1,0 +1,150 @@
+// Announces contacts whose holders are already known, because they have just voted on the contacts' claims. It needs no
+// lookup, and contacts that are announced together share one request to each holder.
+//
+// It handles only the usual case. If a holder refuses, is closing or knows of another holder, or if too few respond,
+// the contact takes the ordinary way of `announce.ts`, which also replaces holders. But if every node holds every id, a
+// holder that has exited needs no replacement, and a new one gets the contacts in a second shared request.
+
+import { isContactRefused } from '../../../../base/errors.js';
+import { provesExit } from '../../../../base/evidence.js';
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import { compareDistance } from '../../../../base/id/distance.js';
+import { prefixOf } from '../../../../base/id/prefix.js';
+import { microtask } from '../../../../base/microtask.js';
+import { type Abortable, AbortScope } from '../../../../base/runtime/abort.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import { framesOf, isFull } from '../../../../base/wire/frames.js';
+import type { SweepDeps } from '../sweep/sweep.js';
+import { ackLevelOf } from './acks.js';
+import { announceQuery } from './announce.js';
+import { Answers, type AnswersDeps } from './answers.js';
+
+type SharedAnnouncesDeps = AnswersDeps & Pick<SweepDeps, 'findNode' | 'lookupRunner'>;
+
+interface Announce {
+  readonly holders: readonly EncodedContact[];
+  readonly signal: Abortable;
+  /** The holders that the request names as known. */
+  readonly known: readonly EncodedContact[];
+  readonly resolve: (outcomes: readonly Outcome[]) => void;
+  /** One for each holder that has responded or failed. */
+  readonly outcomes: Outcome[];
+}
+
+/** What a holder has made of a request. */
+type Outcome =
+  | { readonly type: 'acked'; readonly otherHolders: readonly EncodedContact[] }
+  | { readonly type: 'missed' | 'exited' | 'unusual' };
+
+export class SharedAnnounces {
+  readonly #deps: SharedAnnouncesDeps;
+  // Emptied in the next microtask.
+  #queued: Map<EncodedContact, Announce> | undefined;
+
+  constructor(deps: SharedAnnouncesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Resolves to whether enough holders have the contact, and nothing calls for an ordinary announce. Never rejects. */
+  async send(
+    contact: EncodedContact,
+    holders: readonly EncodedContact[],
+    signal: Abortable,
+  ): Promise<boolean> {
+    const { lookupRunner } = this.#deps;
+    let outcomes = await this.#enqueue(contact, holders, holders, signal);
+    const countOf = (type: Outcome['type']) => outcomes.filter((outcome) => outcome.type === type).length;
+    const named = otherHoldersIn(outcomes, holders);
+    if (named.length + countOf('exited') > 0) {
+      const known = [...holders, ...named];
+      if (!lookupRunner.isEveryNodeHolder || known.length >= lookupRunner.replicas) return false;
+      const newHolders = named.filter((node) => lookupRunner.isEligible(node));
+      const more = newHolders.length > 0 ? await this.#enqueue(contact, newHolders, known, signal) : [];
+      if (otherHoldersIn(more, known).length > 0) return false;
+      outcomes = [...outcomes, ...more];
+    }
+    const acks = countOf('acked');
+    return acks > 0 && countOf('unusual') === 0 && ackLevelOf(acks, acks + countOf('missed')) === 'enough';
+  }
+
+  #enqueue(
+    contact: EncodedContact,
+    holders: readonly EncodedContact[],
+    known: readonly EncodedContact[],
+    signal: Abortable,
+  ): Promise<readonly Outcome[]> {
+    return new Promise((resolve) => {
+      if (this.#queued === undefined) microtask(() => this.#flush());
+      this.#queued ??= new Map();
+      this.#queued.set(contact, { holders, known, signal, resolve, outcomes: [] });
+    });
+  }
+
+  #flush(): void {
+    const announces = this.#queued as Map<EncodedContact, Announce>;
+    const byHolder = new Map<ContactId, { holder: EncodedContact; contacts: EncodedContact[] }>();
+    this.#queued = undefined;
+    for (const [contact, { holders, signal, resolve }] of announces) {
+      if (signal.aborted) resolve([]);
+      for (const holder of signal.aborted ? [] : holders) {
+        const entry = byHolder.get(holder.id) ?? { holder, contacts: [] };
+        byHolder.set(holder.id, entry);
+        entry.contacts.push(contact);
+      }
+    }
+    const answers = new Answers(this.#deps);
+    for (const { holder, contacts } of byHolder.values())
+      for (const frame of framesOf(contacts)) {
+        const { known, signal } = announces.get(frame[0] as EncodedContact) as Announce;
+        const sent = this.#sendFrame(
+          holder,
+          frame,
+          known,
+          answers,
+          frame.length > 1 ? new AbortScope() : signal,
+        );
+        void sent.then((outcome) => {
+          for (const contact of frame)
+            this.#count(contact, announces.get(contact) as Announce, holder, outcome);
+        });
+      }
+  }
+
+  /** The request targets the first contact, so that the response names any holder of it that we have missed. */
+  async #sendFrame(
+    holder: EncodedContact,
+    frame: readonly EncodedContact[],
+    holdersOfFirst: readonly EncodedContact[],
+    answers: Answers,
+    signal: Abortable,
+  ): Promise<Outcome> {
+    const known = holdersOfFirst.map(({ key }) => prefixOf(key));
+    try {
+      const response = await this.#deps.findNode(holder, { ...announceQuery(frame), known }, signal);
+      if (frame.length > 1) answers.handleBatch(response, holder, frame);
+      else answers.handleSingle(response, holder, frame[0] as EncodedContact);
+      const [{ key }, furthest] = [frame[0], holdersOfFirst.at(-1)] as [EncodedContact, EncodedContact];
+      const hasRoom = holdersOfFirst.length < this.#deps.lookupRunner.replicas;
+      const isHolder = (node: EncodedContact) => hasRoom || compareDistance(key, node.key, furthest.key) < 0;
+      if (response.unsure === 'closing' || isFull(response)) return { type: 'unusual' };
+      return { type: 'acked', otherHolders: response.contacts.filter(isHolder) };
+    } catch (error) {
+      if (isContactRefused(error)) return { type: 'unusual' };
+      return { type: provesExit(error) ? 'exited' : 'missed' };
+    }
+  }
+
+  #count({ id }: EncodedContact, announce: Announce, holder: EncodedContact, outcome: Outcome): void {
+    const { outcomes, holders, signal } = announce;
+    if (outcome.type === 'missed' && !signal.aborted) this.#deps.redelivery.toHolder(holder, id);
+    if (outcomes.push(outcome) === holders.length) announce.resolve(outcomes);
+  }
+}
+
+function otherHoldersIn(outcomes: readonly Outcome[], known: readonly EncodedContact[]): EncodedContact[] {
+  const nodes = outcomes.flatMap((outcome) => (outcome.type === 'acked' ? outcome.otherHolders : []));
+  if (nodes.length === 0) return nodes;
+  const nodesById = new Map(nodes.map((node) => [node.id, node]));
+  for (const { id } of known) nodesById.delete(id);
+  return [...nodesById.values()];
+}

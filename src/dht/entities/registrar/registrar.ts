@@ -1,0 +1,315 @@
+// `register` and `unregister` manage this node's own registrations.
+//
+// Problem: other nodes look for a contact at its holders, so the holders must learn of each change. But
+// requests get lost, holders come and go, calls for one id overlap, and other hosts may register the same id.
+//
+// Steps:
+// 1. The call builds the contact's next version, and stores it locally (`calls/register-call.ts`).
+// 2. The id is queued (`announcer.ts`, `announce-queue.ts`). Its contact or withdrawal is then sent to the
+//    holders, either alone or in a sweep of many ids (`publish/publisher.ts`).
+// 3. The holders respond with any conflicting contacts (`publish/answers.ts`). The call may retry with a
+//    newer version. If another running host still wins, `winners.ts` emits `displaced`.
+// 4. Holders that missed the announce get it again (`publish/redelivery.ts`). Timers and events republish the
+//    contact before its replicas expire (`republish-schedule.ts`, `republish-triggers.ts`).
+//
+// Invariant: the local registration is the source of truth, and the holders converge on its latest state.
+//
+// Why it holds: the queue contains ids rather than contacts, and the state is read when an id's turn comes.
+// An id has one send in progress at a time, and switching between registered and withdrawn aborts that send.
+// Of overlapping calls, the last one wins (`calls/overlaps.ts`). A holder that misses a change anyway learns
+// of it when it next asks the host to confirm its replica.
+//
+// When it does not hold: a host that has crashed or is cut off cannot update its replicas, so they can remain
+// until they expire. `register` also resolves if no holder was reached, and retries in the background. It
+// does not keep other hosts from registering the id; `claim/claims.ts` describes single ownership.
+
+import type { RegisterOptions } from '../../../base/call-options.js';
+import type { Contact } from '../../../base/contracts/contact.js';
+import { DisgoverError, RequestRefused } from '../../../base/errors.js';
+import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
+import { microtask } from '../../../base/microtask.js';
+import type { Patience } from '../../../base/runtime/patience.js';
+import { wallClock } from '../../../base/runtime/wall-clock.js';
+import { isRelayedOnly } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { isDigestOf } from '../../../base/wire/digests.js';
+import type { Digest, HostAnswer, Question } from '../../../base/wire/messages.js';
+import { isBridging } from '../../../base/wire/reach.js';
+import type { Session } from '../../../net/session/session.js';
+import { times } from '../../times.js';
+import { type HostCopy, NO_STAMP } from '../contacts/copy.js';
+import { Relays } from '../relay/relays.js';
+import { Announcer } from './announcer.js';
+import { type CallDeps, CallQueue } from './calls/call.js';
+import { Overlaps } from './calls/overlaps.js';
+import { type ClaimSettings, RegisterCall } from './calls/register-call.js';
+import { SignedRegisterCall } from './calls/signed-register-call.js';
+import { UnregisterCall } from './calls/unregister-call.js';
+import { ContactBuilder } from './contact-builder.js';
+import type { RegistrarDeps } from './deps.js';
+import { Preflight } from './preflight.js';
+import { Publisher } from './publish/publisher.js';
+import { RelayedEntities } from './relayed-entities.js';
+import { RepublishTriggers } from './republish-triggers.js';
+import { SignedNames } from './signed-names.js';
+import { ExactVersions } from './versions.js';
+import { Winners } from './winners.js';
+
+export class Registrar {
+  readonly versions: ExactVersions;
+  readonly winners: Winners;
+  readonly triggers: RepublishTriggers;
+  readonly #node: RegistrarDeps;
+  readonly #deps: CallDeps;
+  readonly #publisher: Publisher;
+  readonly #startedAt: number;
+  /** No registration of this process has an earlier stamp. */
+  readonly #startStamp: number;
+
+  constructor(node: RegistrarDeps) {
+    this.#node = node;
+    const { options, self, contacts, alarms, routing, reports } = node;
+    const { runtime } = options;
+    const { registrations } = contacts;
+    const relays = this.#createRelays();
+    const builder = new ContactBuilder(node, relays);
+    const relayed = new RelayedEntities(node, builder, relays);
+    const overlaps = new Overlaps();
+    const winners: Winners = new Winners({
+      ...node,
+      isRegistering: (id) => overlaps.has(id),
+      onDisplaced: (displacement) => {
+        const report = () => reports.emitAndCount('displaced', displacement);
+        const endsClaim = node.claimHooks?.ownerships.onDisplaced(displacement);
+        // A lost claim unregisters in a microtask. That must come first, or it would remove what a listener registers.
+        if (endsClaim) microtask(report);
+        else report();
+      },
+      onUnresponsiveWinner: (winner) => this.#notifyHostOf(winner),
+      onStalled: ({ contact }) => {
+        // We cannot notify a host on another transport, and only a bridge may be slow. A republish searches again.
+        if (!isRelayedOnly(contact) && !self.canDial(contact)) announcer.republishThrottled(contact.id);
+      },
+    });
+    const publisher = new Publisher(node, { relays, relayed, winners, overlaps });
+    const announcer = new Announcer({ runtime, alarms, publisher, registrations });
+    const calls = new CallQueue(runtime);
+    const signedNames = new SignedNames(node, builder, winners);
+    const preflight = new Preflight(node, winners);
+    const parts = { preflight, relays, builder, relayed, announcer, overlaps, winners, calls, signedNames };
+    this.#deps = { self, contacts, reports, ...parts };
+    this.winners = winners;
+    this.#publisher = publisher;
+    this.#startedAt = runtime.now();
+    this.#startStamp = Math.floor(wallClock(runtime));
+    this.versions = new ExactVersions(this.#deps, node);
+    this.triggers = new RepublishTriggers({
+      runtime,
+      alarms,
+      // `Engine` creates the handoff later.
+      get ownShares() {
+        return node.handoff?.shareSender;
+      },
+      routing,
+      announcer,
+      relayed,
+      registrations: contacts.registrations,
+    });
+  }
+
+  /** Resolves to the current contact of the id. @throws as `Disgover.register`. */
+  register(contact: unknown, options: RegisterOptions, claimSettings?: ClaimSettings): Promise<Contact> {
+    // A claim finds the id's owner itself, and also handles a refusal itself.
+    const mayMeetOtherKey = this.#node.admission !== undefined && claimSettings === undefined;
+    const Call = mayMeetOtherKey ? SignedRegisterCall : RegisterCall;
+    return this.#deps.calls.start(new Call(this.#deps, contact, options, claimSettings));
+  }
+
+  /** Validates and encodes the argument of `register`. @throws as `ContactBuilder.read`. */
+  read(contact: unknown): EncodedContact {
+    return this.#deps.builder.read(contact);
+  }
+
+  /** Resolves to false if a newer version than `contact` is known. @throws as `Disgover.unregister`. */
+  unregister(contact: unknown, signal: AbortSignal | undefined): Promise<boolean> {
+    return this.#deps.calls.start(new UnregisterCall(this.#deps, contact, signal));
+  }
+
+  /**
+   * Ends all registrations, and makes later calls reject with `ERR_CLOSED`.
+   * @param notifiesHolders Whether to withdraw the registrations from their holders.
+   * @param patience Limits the wait for the withdrawals.
+   * @returns `undefined` if there is nothing to send, and otherwise a promise that never rejects.
+   */
+  withdrawAll(notifiesHolders: boolean, patience: Patience): Promise<void> | undefined {
+    const { contacts } = this.#node;
+    const { calls, announcer, builder } = this.#deps;
+    calls.closeError = new DisgoverError('CLOSED', 'the node is closed');
+    const released = contacts.releaseAll();
+    if (notifiesHolders) this.#publisher.isWithdrawingAll = true;
+    else released.clear();
+    const allSent = announcer.withdrawAll(
+      released,
+      (registration) => builder.withdrawalOf(registration),
+      () => patience.onProgress(),
+    );
+    return allSent === undefined ? undefined : patience.waitFor(allSent);
+  }
+
+  /** The relays through which others reach this node, if it is client-only. */
+  get relays(): readonly EncodedContact[] {
+    return this.#deps.relays.connected;
+  }
+
+  /** Whether our relays reach another client-only process with our key that has the id, or is claiming it. */
+  async isClaimedByTwin(id: ContactId): Promise<boolean> {
+    const { client, self } = this.#node;
+    await this.#deps.relays.ensureRelays();
+    const question = { host: self.contact.id, isOutranked: false };
+    const answers = await Promise.all(
+      this.#deps.relays.contacts.map((relay) =>
+        client.pingThrough(relay, bytesOfContactId(id), {}, question).then(
+          ({ contact, confirmation }) => contact !== undefined || confirmation?.isClaiming === true,
+          // A relay limits only the PINGs that it passes on, so this refusal shows that there is a twin.
+          (error) => error instanceof RequestRefused && error.fault === 'RATE_LIMITED',
+        ),
+      ),
+    );
+    return answers.includes(true);
+  }
+
+  /** Replaces a relay that is about to close. */
+  replaceClosingRelay(closingRelay: EncodedContact): Promise<unknown> | undefined {
+    return this.#deps.relays.replaceClosing(closingRelay);
+  }
+
+  /** A node has entered the routing table. */
+  onNodeAdded(contact: EncodedContact): void {
+    this.#deps.announcer.onNodeAdded();
+    this.triggers.onNodeAdded(contact);
+    this.#deps.relays.onNode(contact);
+  }
+
+  /**
+   * Responds to a request to confirm our registration of the id. If another host's contact may have beaten ours,
+   * also checks that in the background.
+   */
+  answerAbout(id: ContactId, { isOutranked }: Question): HostAnswer {
+    const { contacts, self, claimHooks } = this.#node;
+    const contact = contacts.registrations.get(id);
+    const winner = this.winners.winnerOver(id);
+    if (isOutranked) {
+      // The asker knows a contact that beats ours. If we know of none, we republish ours, because the holders will
+      // then respond with that contact.
+      if (contact !== undefined && winner === undefined) this.triggers.onChallenged(id);
+      this.winners.onSupersededNotice(id);
+    } else {
+      this.winners.recheckStaleWinner(id);
+    }
+    const isStarting = contact === undefined && this.#mayRegisterSoon(id);
+    // This process knows nothing of earlier ones at its address. But if it has withdrawn the id, that covers theirs too.
+    const deniesSince = contacts.registrations.hasEnded(id) ? NO_STAMP : this.#startStamp;
+    const confirmation = {
+      stamp: contact === undefined ? deniesSince : (contact.stamp ?? NO_STAMP),
+      host: self.contact.id,
+      isStarting,
+      isClaiming: claimHooks?.needsReservations(id),
+      isOwner: claimHooks?.ownerships.has(id),
+      better: winner,
+    };
+    return contact === undefined ? { confirmation } : { contact, confirmation };
+  }
+
+  /** Whether this node hosts the contact with the digest's id and hash, and the contact has not lost a conflict. */
+  confirmsDigest(digest: Digest): boolean {
+    const { registrations } = this.#deps.contacts;
+    const ownContact = registrations.get(contactIdOfBytes(digest.id));
+    if (ownContact === undefined) return false;
+    const winner = registrations.rival(ownContact.id);
+    // If the arbiter merged our contact with others, ours is still valid.
+    const hasLost = winner !== undefined && !winner.isMerge;
+    return !hasLost && isDigestOf(digest, ownContact);
+  }
+
+  /**
+   * Whether the application may be about to register the id. Around a restart, that is true of any id that it
+   * has not explicitly unregistered: just after the start, and while the node closes without withdrawing.
+   */
+  #mayRegisterSoon(id: ContactId): boolean {
+    const { contacts, options } = this.#node;
+    const hasJustStarted = options.runtime.now() - this.#startedAt < times.restartGraceMs;
+    const isClosing = this.#deps.calls.closeError !== undefined;
+    return (
+      (hasJustStarted || isClosing) &&
+      !this.#publisher.isWithdrawingAll &&
+      !contacts.registrations.hasEnded(id)
+    );
+  }
+
+  onSessionClosed(session: Session): void {
+    this.#deps.relays.onSessionClosed(session);
+  }
+
+  /** The sizes of the collections, for snapshots. */
+  sizes() {
+    const { relays, relayed, announcer } = this.#deps;
+    return {
+      relays: relays.size,
+      relaysFailed: relays.failedCount,
+      relayedEntities: relayed.size,
+      redeliveries: this.#publisher.redeliveries,
+      ...announcer.sizes(),
+    };
+  }
+
+  close(): void {
+    this.#deps.announcer.close();
+    this.#publisher.close();
+    this.#deps.relays.close();
+  }
+
+  /** Tells the unresponsive host of a conflicting contact about our registration, in case that host comes back. */
+  #notifyHostOf(otherCopy: HostCopy): void {
+    // A host that accepts no connections cannot be sent our contact directly.
+    if (isRelayedOnly(otherCopy.contact)) this.#node.notices.notifyLoser(otherCopy);
+    else this.#publisher.announceToHostOf(otherCopy.contact);
+  }
+
+  /**
+   * Pings with a FIND-NODE, because its response says whether the relay is closing.
+   *
+   * While we know few nodes, the request also asks for the nodes near us. Nobody dials a client-only node, so we
+   * would otherwise not notice that the group has grown or merged with another, and that our ids have new holders.
+   */
+  #pingRelay(relay: EncodedContact): Promise<Session> {
+    const { options, self, routing, client } = this.#node;
+    const knowsFewNodes = routing.size < options.k;
+    const query = knowsFewNodes
+      ? { target: { key: self.contact.key } }
+      : { target: { id: relay.idBytes }, exactWillDo: true };
+    return client.findNode(relay, query, {}, (response, session) => {
+      if (response.unsure === 'closing') throw new DisgoverError('CLOSED', 'the relay is closing');
+      for (const node of routing.newNeighbours(response.contacts)) routing.verify(node);
+      return session;
+    });
+  }
+
+  #createRelays(): Relays {
+    const { options, self, contacts, alarms, routing, bridges, selfLookup } = this.#node;
+    const { key } = self.contact;
+    return new Relays({
+      now: () => options.runtime.now(),
+      alarms,
+      isNeeded: () => self.isClientOnly && contacts.registrations.size > 0,
+      meetNeighbours: () => selfLookup.runNow(),
+      candidates: () => bridges.bridgesFirst(routing.closest(key, options.k), key),
+      isBridge: (node) => isBridging(self.transportNames, node),
+      ping: (relay) => this.#pingRelay(relay),
+      announceAll: async (relay) => {
+        await this.#publisher.announceAllTo(relay);
+        this.triggers.onRelayReconnected();
+      },
+      onChanged: () => this.triggers.onRelaysChanged(),
+    });
+  }
+}

@@ -1,0 +1,353 @@
+// A ballot asks the holders of an id, the voters, to reserve it.
+//
+// If the routing table has the whole group, or nodes close enough to the id, they are asked directly. A lookup follows
+// only if a voter reports that it knows closer nodes than the claimant does.
+//
+// Reservations are not handed to new holders. So a ballot is granted only if its voters are still the closest nodes
+// that the claimant knows when it ends. Otherwise a rival could win at nodes that have joined meanwhile.
+
+import { closestOf } from '../../../base/id/closest-list.js';
+import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
+import { compareDistance } from '../../../base/id/distance.js';
+import { type Key, keyOf } from '../../../base/id/key.js';
+import { type Abortable, abortable } from '../../../base/runtime/abort.js';
+import type { Alarm } from '../../../base/runtime/alarms.js';
+import { withResolvers } from '../../../base/runtime/with-resolvers.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Reserve, Unsure } from '../../../base/wire/messages.js';
+import { isLegacyNewcomer } from '../../entities/confirm/released.js';
+import type { NodeDeps } from '../../entities/deps.js';
+import type { Liveness } from '../../kademlia/liveness/liveness.js';
+import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import { areSurvivorsSilent } from '../../kademlia/liveness/surviving-holders.js';
+import { findClosestNodes } from '../../kademlia/lookup/converge.js';
+import { likelyHolders } from '../../kademlia/lookup/holders.js';
+import { countVotes, NO_STAMP, type Tally, type VoteKind } from './rounds.js';
+import type { SharedLookups } from './shared-lookups.js';
+import { type Answer, isVote, type VoteRequests } from './vote-requests.js';
+
+export interface BallotDeps
+  extends Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner'> {
+  readonly quorum: Pick<Quorum, 'reachesMajority'>;
+  readonly handoff: { readonly whyUnsure: Unsure | undefined } | undefined;
+  readonly roundTrip: { readonly deadlineMs: number };
+  readonly liveness: Pick<Liveness, 'allSilentNodes' | 'recentlySilentNodes' | 'isSilentTooLong' | 'isGone'>;
+}
+
+/** The requests that concurrent ballots have in common. */
+export interface SharedRequests {
+  readonly votes: VoteRequests;
+  readonly lookups: SharedLookups;
+}
+
+export type BallotOutcome =
+  /** The id is reserved for us. `holders` lists the other nodes near the id, closest first. */
+  | { readonly type: 'granted'; readonly holders?: readonly EncodedContact[] }
+  /** The id already has a host. `stamp` is that of the newest registration that the voters know of. */
+  | { readonly type: 'taken'; readonly stamp: number }
+  /** Another claimant has reserved the id. We `yield` if it has priority over us, and `retry` otherwise. */
+  | { readonly type: 'yield' | 'retry' }
+  /** We have met too few of the nodes that `expect` names, or reach fewer than `quorum` demands. */
+  | { readonly type: 'forming' | 'noQuorum' }
+  /** A partition is uneven, or has just healed (`uneven-partitions.ts`). */
+  | { readonly type: 'uneven' }
+  | { readonly type: Exclude<Tally, 'granted' | 'needsQuorum'> };
+
+/** With fewer voters, one dead owner among them would leave no majority. */
+const MIN_VOTERS = 3;
+/** A ballot needs another round whenever new voters turn up, or a voter has left and is replaced. */
+const MAX_ROUNDS = 8;
+/** A single one of these votes decides the ballot. */
+const REFUSALS_BY_PRECEDENCE = ['taken', 'yield', 'retry'] as const;
+
+export class Ballot {
+  readonly #deps: BallotDeps;
+  readonly #shared: SharedRequests;
+  readonly #claim: Omit<Reserve, 'closer'>;
+  readonly #target: { readonly id: Uint8Array };
+  readonly #key: Key;
+  readonly #startedAt: number;
+  /** Has an entry for each node that was asked to vote. The entry is `silent` until the node responds. */
+  readonly #answers = new Map<ContactId, Answer>();
+  /** The nodes in `#answers`. A lookup may drop a slow one from the candidates, but it still counts as a voter. */
+  readonly #askedNodes: EncodedContact[] = [];
+  /** Every node that a lookup has heard of, whether or not it responded. */
+  readonly #nodesFromLookups: EncodedContact[] = [];
+  /**
+   * The nodes that were unresponsive when the ballot began. They still count as voters, although our lookups
+   * skip them even if they recover.
+   */
+  readonly #nodesSilentAtStart: readonly EncodedContact[];
+  readonly #isNearId: (node: EncodedContact) => boolean;
+  readonly #votesToCount: number;
+  #votersToAsk: number;
+  /** The other nodes near the id, closest first. */
+  #candidates: readonly EncodedContact[];
+  #hasLookedUp = false;
+
+  constructor(deps: BallotDeps, shared: SharedRequests, claim: Omit<Reserve, 'closer'>) {
+    const { options, routing, lookupRunner, liveness } = deps;
+    this.#deps = deps;
+    this.#shared = shared;
+    this.#claim = claim;
+    this.#target = { id: bytesOfContactId(claim.id) };
+    this.#key = keyOf(this.#target.id);
+    this.#startedAt = options.runtime.now();
+    this.#votesToCount = Math.max(options.replicas, MIN_VOTERS);
+    this.#votersToAsk = this.#votesToCount;
+    // Keep a spare candidate for each voter, in case voters have left.
+    const candidateCount = 2 * this.#votesToCount;
+    // `likelyHolders(key, n)` accepts roughly the n / 2 closest nodes, hence the factor of 2.
+    this.#isNearId = likelyHolders(this.#key, 2 * candidateCount, routing.networkSize);
+    this.#candidates = lookupRunner.nearest(this.#key, candidateCount).items;
+    this.#nodesSilentAtStart = liveness.recentlySilentNodes();
+  }
+
+  /** Asks the id's closest nodes to reserve it. When no new voter turns up, counts their votes. */
+  async run(signal: Abortable, onAsking?: () => void): Promise<BallotOutcome> {
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      if (this.#needsLookup()) this.#candidates = await this.#lookUpCandidates(signal);
+      const holders = this.#closestCandidates();
+      const voters = this.#votersAmong(holders);
+
+      if (!this.#hasAskedAll(voters)) {
+        onAsking?.();
+        await abortable(this.#askNewVoters(voters), signal);
+        const refusal = refusalAmong(this.#answers.values());
+        if (refusal !== undefined) return refusal;
+        this.#widenIfVotersLackCopies();
+        continue;
+      }
+
+      const { tally, silentVoters } = this.#tallyVotes(voters);
+      if (tally !== 'granted' && tally !== 'needsQuorum') return { type: tally };
+      const isGranted = tally === 'granted' || (await this.#reachesMajorityWithout(silentVoters, signal));
+      // A slow voter may have refused while we were pinging for a majority.
+      const lateRefusal = refusalAmong(this.#answers.values());
+      if (lateRefusal !== undefined) return lateRefusal;
+      if (isGranted && this.#addNewVotersFromTable()) continue;
+      if (isGranted) return { type: 'granted', holders };
+      // The majority check has failed. Counting again can help only if one of the missing answers has arrived.
+      if (this.#areStillSilent(silentVoters)) break;
+    }
+    return { type: 'undecided' };
+  }
+
+  /** Whether we may not know the id's closest nodes, and have not looked them up yet. */
+  #needsLookup(): boolean {
+    if (this.#hasLookedUp) return false;
+    if (this.#receivedVotes().some((vote) => vote.knowsCloser)) return true;
+    const candidates = this.#closestCandidates();
+    const furthestVoter = candidates[this.#votesToCount - 1];
+    if (furthestVoter !== undefined && this.#isNearId(furthestVoter)) return false;
+    // If most nodes are silent, we may be cut off, and only a lookup shows which nodes the others still know.
+    const { lookupRunner, liveness } = this.#deps;
+    return !lookupRunner.knowsGroup || candidates.length <= liveness.allSilentNodes().length;
+  }
+
+  async #lookUpCandidates(signal: Abortable): Promise<readonly EncodedContact[]> {
+    this.#hasLookedUp = true;
+    const candidateCount = this.#votesToCount + this.#votersToAsk;
+    const { lookupRunner, roundTrip } = this.#deps;
+    if (lookupRunner.isEveryNodeHolder) {
+      const { listed, eligible } = await abortable(this.#shared.lookups.allNodes(), signal);
+      this.#nodesFromLookups.push(...listed);
+      // Otherwise the group is much larger than we knew, and only a lookup of the id finds its holders.
+      if (eligible.length < lookupRunner.replicas - 1) return closestOf(this.#key, eligible, candidateCount);
+    }
+    const { items } = await findClosestNodes(lookupRunner, this.#target, candidateCount, {
+      signal,
+      // In a small group, any response lists everyone, so a slow node is not worth more than a dial and a request.
+      ...(lookupRunner.knowsGroup && { approachMs: 2 * roundTrip.deadlineMs }),
+      onNodesListed: (nodes) => this.#nodesFromLookups.push(...nodes),
+    });
+    return items;
+  }
+
+  /** Returns whether the routing table has gained nodes that must vote too. They may know still closer ones. */
+  #addNewVotersFromTable(): boolean {
+    const isCandidate = (node: EncodedContact) => this.#candidates.some(({ id }) => id === node.id);
+    const { items } = this.#deps.lookupRunner.nearest(this.#key, this.#votersToAsk);
+    const nodes = [...this.#candidates, ...items.filter((node) => !isCandidate(node))];
+    if (nodes.length === this.#candidates.length) return false;
+    this.#candidates = closestOf(this.#key, nodes, nodes.length);
+    if (this.#hasAskedAll(this.#votersAmong(this.#closestCandidates()))) return false;
+    this.#hasLookedUp = false;
+    return true;
+  }
+
+  #closestCandidates(): readonly EncodedContact[] {
+    return this.#candidates.filter(({ id }) => this.#answers.get(id) !== 'gone').slice(0, this.#votersToAsk);
+  }
+
+  /**
+   * The other nodes to ask for a vote. If we are a holder ourselves, the last of `closestNodes` is not a holder.
+   * It is left out, because its copy may be outdated.
+   */
+  #votersAmong(closestNodes: readonly EncodedContact[]): readonly EncodedContact[] {
+    const furthestNode = closestNodes[this.#votersToAsk - 1];
+    const isSelfHolder = furthestNode !== undefined && this.#isSelfCloserThan(furthestNode);
+    return isSelfHolder ? closestNodes.slice(0, -1) : closestNodes;
+  }
+
+  #isSelfCloserThan(node: EncodedContact): boolean {
+    const { self } = this.#deps;
+    return !self.isClientOnly && compareDistance(this.#key, self.contact.key, node.key) < 0;
+  }
+
+  #hasAskedAll(voters: readonly EncodedContact[]): boolean {
+    return voters.every(({ id }) => this.#answers.has(id));
+  }
+
+  /**
+   * Asks the voters that were not asked yet, and waits for their answers. Once half have answered, waits at most
+   * one more request timeout, or not at all if a voter has refused.
+   */
+  #askNewVoters(voters: readonly EncodedContact[]): Promise<void> {
+    const { alarms, roundTrip } = this.#deps;
+    const { promise, resolve } = withResolvers<void>();
+    let pendingCount = 0;
+    let isClaimRefused = false;
+    let deadline: Alarm | undefined;
+    const onAnswer = (answer: Answer) => {
+      pendingCount--;
+      const verdict = isVote(answer) ? answer.verdict : undefined;
+      if (verdict === 'retry' || verdict === 'taken') isClaimRefused = true;
+      const haveHalfResponded = pendingCount <= voters.length / 2;
+      const hasEnoughAnswers = pendingCount === 0 || (haveHalfResponded && isClaimRefused);
+      // `yield` means that a rival claimant has priority. Stop at once, because our reservations block the
+      // rival.
+      if (hasEnoughAnswers || verdict === 'yield') {
+        deadline?.cancel();
+        resolve();
+      } else if (haveHalfResponded) deadline ??= alarms.after(roundTrip.deadlineMs, resolve);
+    };
+    for (const [rank, voter] of voters.entries()) {
+      if (this.#answers.has(voter.id)) continue;
+      pendingCount++;
+      this.#requestVote(voter, rank, onAnswer);
+    }
+    // Half may have answered in an earlier round.
+    if (pendingCount <= voters.length / 2) deadline ??= alarms.after(roundTrip.deadlineMs, resolve);
+    return promise;
+  }
+
+  #requestVote(voter: EncodedContact, rankByDistance: number, onAnswer: (answer: Answer) => void): void {
+    const { id, deadStamp } = this.#claim;
+    this.#answers.set(voter.id, 'silent');
+    this.#askedNodes.push(voter);
+    // `closer` is how many nodes we know that are closer to the id than the voter. If the voter knows more, it
+    // says so, and we run a lookup.
+    const closer = this.#isSelfCloserThan(voter) ? rankByDistance + 1 : rankByDistance;
+    this.#shared.votes.enqueue(voter, {
+      reserve: { id, deadStamp, closer },
+      onAnswer: (answer) => {
+        this.#answers.set(voter.id, answer);
+        onAnswer(answer);
+      },
+    });
+  }
+
+  /**
+   * Asks more nodes if most voters have just joined and run disgover 0.4.0. That version does not fetch existing
+   * copies, so only the former holders, further from the id, may know the owner.
+   */
+  #widenIfVotersLackCopies(): void {
+    const { lookupRunner } = this.#deps;
+    if (this.#votersToAsk >= lookupRunner.k) return;
+    const votes = this.#receivedVotes();
+    if (votes.filter(isLegacyNewcomer).length <= votes.length / 2) return;
+    this.#votersToAsk = lookupRunner.k;
+    this.#candidates = lookupRunner.nearest(this.#key, this.#votesToCount + this.#votersToAsk).items;
+    this.#hasLookedUp = false;
+  }
+
+  #receivedVotes(): readonly Exclude<Answer, string>[] {
+    return [...this.#answers.values()].filter(isVote);
+  }
+
+  #tallyVotes(askedVoters: readonly EncodedContact[]): { tally: Tally; silentVoters: EncodedContact[] } {
+    const voters = this.#votersThatCount(askedVoters);
+    // Nodes that have left unnoticed can push an asked voter out of the count. It may still know the owner.
+    const uncounted = askedVoters.filter(
+      (node) => !voters.some(({ id }) => id === node.id) && !this.#hasLeftGroup(node),
+    );
+    const silentVoters = [...voters, ...uncounted].filter((voter) => this.#voteOf(voter) === 'silent');
+    const isTakeOver = this.#claim.deadStamp > NO_STAMP;
+    // A takeover has seen the copy, and the only surviving holder may be the unresponsive owner itself.
+    if (askedVoters.length === 0 || (!isTakeOver && this.#areSurvivorsSilent(silentVoters)))
+      return { tally: 'undecided', silentVoters };
+    const votes = voters.map((voter) => this.#voteOf(voter));
+    const tally = countVotes(votes, {
+      isTakeOver,
+      allClosestNodesVote: this.#votesToCount >= this.#deps.options.k,
+    });
+    return { tally, silentVoters };
+  }
+
+  #areSurvivorsSilent(silentVoters: readonly EncodedContact[]): boolean {
+    const { self } = this.#deps;
+    const nodes = self.isClientOnly ? this.#askedNodes : [self.contact, ...this.#askedNodes];
+    return areSurvivorsSilent(this.#deps, this.#key, {
+      startedAt: this.#startedAt,
+      responsive: nodes.filter((node) => this.#voteOf(node) !== 'silent'),
+      silent: silentVoters,
+      gone: this.#askedNodesThatAre('gone'),
+    });
+  }
+
+  #askedNodesThatAre(answer: 'silent' | 'gone'): readonly EncodedContact[] {
+    return this.#askedNodes.filter(({ id }) => this.#answers.get(id) === answer);
+  }
+
+  /** The nodes closest to the id. They can include this node, and unresponsive nodes that were never asked. */
+  #votersThatCount(askedVoters: readonly EncodedContact[]): readonly EncodedContact[] {
+    const { self, liveness } = this.#deps;
+    const nodesSilentNow = [
+      ...liveness.recentlySilentNodes(this.#nodesFromLookups),
+      ...this.#askedNodesThatAre('silent'),
+    ];
+    const nodes = [...askedVoters, ...this.#nodesSilentAtStart, ...nodesSilentNow];
+    if (!self.isClientOnly) nodes.push(self.contact);
+    const nodesInGroup = nodes.filter((node) => !this.#hasLeftGroup(node));
+    return closestOf(this.#key, nodesInGroup, this.#votesToCount);
+  }
+
+  #hasLeftGroup(node: EncodedContact): boolean {
+    const { liveness } = this.#deps;
+    if (this.#voteOf(node) !== 'silent') return false;
+    return liveness.isSilentTooLong(node) || liveness.isGone(node);
+  }
+
+  /** How the node's answer counts in a ballot that nobody has refused. */
+  #voteOf(node: EncodedContact): VoteKind {
+    const { self, handoff } = this.#deps;
+    if (node === self.contact) return handoff?.whyUnsure === undefined ? 'grants' : 'unsure';
+    const answer = this.#answers.get(node.id);
+    if (answer === undefined || !isVote(answer)) return 'silent';
+    if (answer.verdict !== 'granted') return 'abstains';
+    return answer.unsure === undefined ? 'grants' : 'unsure';
+  }
+
+  /**
+   * Whether most of the id's closest nodes respond, and `silentVoters` (the voters that have not answered) also
+   * fail to answer one more PING. Each gets this second chance because it may be the only node that knows of an
+   * earlier owner.
+   */
+  #reachesMajorityWithout(silentVoters: readonly EncodedContact[], signal: Abortable): Promise<boolean> {
+    const { quorum } = this.#deps;
+    return abortable(quorum.reachesMajority(this.#key, this.#nodesFromLookups, silentVoters), signal);
+  }
+
+  #areStillSilent(voters: readonly EncodedContact[]): boolean {
+    return voters.every(({ id }) => (this.#answers.get(id) ?? 'silent') === 'silent');
+  }
+}
+
+/** The refusal with the highest precedence, or `undefined` if no voter has refused. */
+export function refusalAmong(answers: Iterable<Answer>): BallotOutcome | undefined {
+  const votes = [...answers].filter(isVote);
+  const type = REFUSALS_BY_PRECEDENCE.find((refusal) => votes.some(({ verdict }) => verdict === refusal));
+  if (type === 'taken') return { type, stamp: Math.max(...votes.map(({ stamp }) => stamp)) };
+  return type === undefined ? undefined : { type };
+}

@@ -1,0 +1,76 @@
+// Starts this node's ballots. The node votes on its own claim first, and then asks the others (`ballot.ts`).
+
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { type Abortable, abortable } from '../../../base/runtime/abort.js';
+import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import { Ballot, type BallotDeps, type BallotOutcome, refusalAmong, type SharedRequests } from './ballot.js';
+import type { BlockingCopies } from './blocking-copies.js';
+import type { GroupSize } from './group-size.js';
+import { Pacer, type PacerDeps } from './pacer.js';
+import type { Reservations } from './reservations.js';
+import { SharedLookups } from './shared-lookups.js';
+import type { UnevenPartitions } from './uneven-partitions.js';
+import { VoteRequests, type VoteRequestsDeps } from './vote-requests.js';
+
+export type BallotsDeps = BallotDeps &
+  PacerDeps &
+  VoteRequestsDeps & {
+    readonly quorum: Pick<Quorum, 'isAlone'>;
+    readonly groupSize: Pick<GroupSize, 'isForming' | 'reachesQuorum'>;
+    readonly unevenPartitions: Pick<UnevenPartitions, 'mayHideOwner'>;
+    readonly reservations: Pick<Reservations, 'vote'> | undefined;
+    readonly blockingCopies: Pick<BlockingCopies, 'vote'>;
+  };
+
+export class Ballots {
+  readonly pacer: Pacer;
+  readonly #deps: BallotsDeps;
+  readonly #shared: SharedRequests;
+
+  constructor(deps: BallotsDeps) {
+    this.pacer = new Pacer(deps);
+    this.#deps = deps;
+    this.#shared = { votes: new VoteRequests(deps), lookups: new SharedLookups(deps) };
+  }
+
+  /**
+   * Asks this node and the id's holders to reserve the id. It is granted if nobody refuses and enough agree.
+   * @param deadStamp A stamp orders the registrations of an id by age. Voters ignore the copies whose `stamp` is
+   *   at most this, because we consider their hosts dead.
+   * @param onAsking Called before other nodes are asked to vote.
+   * @throws the errors of a lookup.
+   */
+  run(
+    id: ContactId,
+    deadStamp: number,
+    signal: Abortable,
+    onAsking: () => void,
+  ): BallotOutcome | Promise<BallotOutcome> {
+    const { quorum, reservations, blockingCopies, groupSize } = this.#deps;
+    const ownRefusal = refusalAmong([(reservations ?? blockingCopies).vote({ id, closer: 0, deadStamp })]);
+    if (ownRefusal !== undefined) return ownRefusal;
+    if (groupSize.isForming) return { type: 'forming' };
+    const vote = (): BallotOutcome | Promise<BallotOutcome> =>
+      quorum.isAlone ? { type: 'granted' } : this.askOthers(id, deadStamp, signal, onAsking);
+    if (this.#deps.options.quorum === undefined) return vote();
+    return abortable(this.#obstacleToQuorum(), signal).then((type) =>
+      type === undefined ? vote() : { type },
+    );
+  }
+
+  async #obstacleToQuorum(): Promise<'noQuorum' | 'uneven' | undefined> {
+    const { groupSize, unevenPartitions } = this.#deps;
+    if (!(await groupSize.reachesQuorum())) return 'noQuorum';
+    return (await unevenPartitions.mayHideOwner()) ? 'uneven' : undefined;
+  }
+
+  /** Asks the id's holders to reserve the id, without giving this node a chance to refuse. */
+  askOthers(
+    id: ContactId,
+    deadStamp: number,
+    signal: Abortable,
+    onAsking?: () => void,
+  ): Promise<BallotOutcome> {
+    return new Ballot(this.#deps, this.#shared, { id, deadStamp }).run(signal, onAsking);
+  }
+}

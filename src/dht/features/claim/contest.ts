@@ -1,0 +1,613 @@
+// Runs the rounds of one claim until it wins or finds a running owner. Each round is a ballot, preceded by a
+// find if the id may already have a host. `rounds.ts` decides what follows the find.
+
+import { DisgoverError } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { quoteId } from '../../../base/id/name.js';
+import { limits } from '../../../base/limits.js';
+import { type Abortable, abortable } from '../../../base/runtime/abort.js';
+import type { LazyMap } from '../../../base/runtime/lazy-map.js';
+import { jittered, randomFraction } from '../../../base/runtime/random.js';
+import { placeTextOf } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Extensions } from '../../../net/extensions.js';
+import type { Confirmer } from '../../entities/confirm/confirmer.js';
+import {
+  asConfirmed,
+  asOutranked,
+  type Confirmation,
+  type Copy,
+  type HostCopy,
+  isHostCopy,
+  isSeenAfter,
+  unconfirmedCopy,
+} from '../../entities/contacts/copy.js';
+import type { NodeDeps } from '../../entities/deps.js';
+import { reads } from '../../entities/find/reads.js';
+import type { Handoff } from '../../entities/holder/handoff.js';
+import type { JoinState } from '../../join-report.js';
+import { times } from '../../times.js';
+import type { Win } from './acquisition.js';
+import type { BallotOutcome } from './ballot.js';
+import type { Ballots } from './ballots.js';
+import { failedOwnerOf, knownOwnerOf } from './known-owner.js';
+import type { Ownerships } from './ownerships.js';
+import type { Pledge } from './pledges/pledge.js';
+import {
+  type AfterFind,
+  afterFind,
+  ballotStampOf,
+  type DeadOwner,
+  isTransient,
+  type NewestRegistration,
+  NO_STAMP,
+  type OwnerStatus,
+  takeoverWaitMsOf,
+} from './rounds.js';
+import type { SilentHosts } from './silent-hosts.js';
+import type { Turn } from './turn.js';
+
+export interface ContestDeps
+  extends Pick<
+    NodeDeps,
+    | 'options'
+    | 'alarms'
+    | 'arbitration'
+    | 'contacts'
+    | 'finder'
+    | 'lookupRunner'
+    | 'outOfReach'
+    | 'reports'
+    | 'routing'
+    | 'self'
+  > {
+  readonly bootstrap: { readonly state: JoinState; readonly seeksOthers: boolean };
+  readonly roundTrip: { readonly deadlineMs: number; readonly pauseMs: number };
+  readonly extensions: Pick<Extensions, 'find' | 'reservedForAbsentHost'>;
+  readonly registrar: { isClaimedByTwin(id: ContactId): Promise<boolean> };
+  readonly confirmer: Pick<Confirmer, 'confirmedValueOf'>;
+  readonly handoff: Pick<Handoff, 'whyUnsure' | 'receiver'> | undefined;
+  readonly claims: {
+    readonly ballots: Ballots;
+    readonly silentHosts: SilentHosts;
+    readonly findsOfFailedHosts: LazyMap<ContactId, Promise<undefined>>;
+    readonly ownerships: Pick<Ownerships, 'assertKeyMayRegister' | 'has'>;
+  };
+}
+
+export type Decision = Win | { readonly type: 'lose'; readonly owner: EncodedContact };
+
+type RoundResult = Decision | { readonly type: 'again'; readonly afterMs: number };
+
+/** Shortens the pause between rounds when the obstacle is brief, such as voters that are joining or closing. */
+const SHORT_PAUSE_FRACTION = 0.2;
+/**
+ * A vote is split if a rival claimant has reserved the id. After more splits than this, look for an owner with a
+ * find: the rival may have won without our voters hearing of it.
+ */
+const SPLITS_WITHOUT_FIND = 2;
+/** The backoff is a multiple of the time that a ballot took. This minimum keeps it above zero. */
+const MIN_BALLOT_MS = 2;
+const BACKOFF_JITTER = 0.25;
+/** A won ballot waits this long for pledges. The rest of its reservations' time is for the announce. */
+const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
+
+/** A vote does not say why it abstains. A full holder reports the condition `storeFull` itself. */
+const HOLDERS_ABSTAIN =
+  'most holders do not vote, normally because they are full: raise their heldBytes. Holders that are isolated, or of an earlier release, do not vote either';
+const SEEDS_LEAD_NOWHERE =
+  'claims and actors wait for a second node, and the seeds have led to none yet. See node.bootstrap.explain()';
+const WAITS_FOR_SECOND_NODE =
+  'claims and actors wait for a second node. To run a single process, pass `expect: 1` to Disgover.start';
+
+const retryAfter = (afterMs: number): RoundResult => ({ type: 'again', afterMs });
+const RETRY_AT_ONCE = retryAfter(0);
+
+export class Contest {
+  /**
+   * The reservations that this node wants to keep. A ballot begins with the node's own vote, and may then spend seconds in a
+   * lookup. Until it asks the other voters, they may give its earlier reservations to others, so a slow node blocks nobody.
+   */
+  keeps: 'none' | 'own' | 'all' = 'none';
+  readonly pledge: Pledge | undefined;
+  readonly #deps: ContestDeps;
+  readonly #contact: EncodedContact;
+  readonly #deadAfterMs: number;
+  readonly #turn: Turn;
+  #newestRegistration: NewestRegistration;
+  /**
+   * When the host of that registration first reported a restart. `silentHosts` forgets this time whenever the new
+   * process confirms another id, so a host in a crash loop would otherwise get a new grace period for each crash.
+   */
+  #hostRestartedAt: number | undefined;
+  /** How many ballots have failed because another claimant had reserved the id. */
+  #splitVotes = 0;
+  /** In how many of those the rival had priority. */
+  #yields = 0;
+  /** The copy of the silent owner that this claim waits for, or has waited for. */
+  #awaitedOwner: HostCopy | undefined;
+  /** A copy that its host has denied. If that host is slow, the holders may still have it. */
+  #deniedCopy: HostCopy | undefined;
+  #hasTriedTakeOver = false;
+  #hasAwaitedOtherFind = false;
+  #whyUndecided: string | Pledge = 'the holders have not answered yet';
+
+  constructor(deps: ContestDeps, contact: EncodedContact, deadAfterMs: number, turn: Turn, pledge?: Pledge) {
+    this.pledge = pledge;
+    this.#deps = deps;
+    this.#contact = contact;
+    this.#deadAfterMs = deadAfterMs;
+    this.#turn = turn;
+    this.#newestRegistration = { stamp: NO_STAMP, firstSeenAt: this.#now };
+  }
+
+  /**
+   * Runs rounds until one decides the claim, or until the claim times out or is aborted.
+   * @throws `ERR_CLAIM_OF_SET`, or the refusal for a signed name that belongs to another key.
+   */
+  async run(): Promise<Decision> {
+    const { outOfReach, alarms } = this.#deps;
+    const signal = this.#signal;
+    // Holders on other transports do not vote, so only a find can discover their copies. If the group has such
+    // nodes, every round therefore starts with a find.
+    const hasOtherTransports = outOfReach.isDivided || (await outOfReach.hasNodes());
+    for (;;) {
+      let result = await this.#runRound(hasOtherTransports).catch((error) => this.#retryOrThrow(error));
+      if (this.pledge !== undefined) result = await this.#awaitPledges(result, this.pledge);
+      if (result.type !== 'again') return result;
+      if (result.afterMs > 0) await abortable(alarms.sleep(result.afterMs), signal);
+      signal.throwIfAborted();
+    }
+  }
+
+  /** Why the claim is still undecided, for the error message on timeout. */
+  get whyUndecided(): string {
+    return typeof this.#whyUndecided === 'string' ? this.#whyUndecided : this.#whyUndecided.whyNotGiven;
+  }
+
+  /** A round that would make this node the owner counts only if a quorum pledges the name. */
+  async #awaitPledges(result: RoundResult, pledge: Pledge): Promise<RoundResult> {
+    const { contacts, claims } = this.#deps;
+    const { id } = this.#contact;
+    const claimsOwnRegistration =
+      result.type === 'lose' &&
+      contacts.registrations.get(id)?.equals(result.owner) &&
+      !claims.ownerships.has(id);
+    if (result.type !== 'win' && !claimsOwnRegistration) {
+      pledge.stopAsking();
+      return result;
+    }
+    this.#turn.extendDeadline(pledge.book.terms.maxLeaseMs);
+    if (pledge.isGiven) return result;
+    this.#whyUndecided = pledge;
+    if (await abortable(pledge.isGivenWithin(PLEDGES_WAIT_MS), this.#signal)) return result;
+    this.#whyUndecided = pledge.whyNotGiven;
+    pledge.stopAsking();
+    if (pledge.book.isTurnedAway) {
+      // Another claimant may get pledges, so it must get the votes too.
+      this.keeps = 'none';
+      return retryAfter(times.reservedMs);
+    }
+    // Two claimants may each have some of the pledges, so they must not ask again in step.
+    return retryAfter(SHORT_PAUSE_FRACTION * this.#pauseMs * randomFraction(this.#deps.options.runtime));
+  }
+
+  /** Pauses before a retry, when the ballot was won but the announce failed. @throws the signal's reason. */
+  async pauseBeforeRetry(cleanup: Promise<unknown>): Promise<void> {
+    this.keeps = 'none';
+    this.#whyUndecided = 'its holders have not taken its contact';
+    await abortable(Promise.all([cleanup, this.#deps.alarms.sleep(this.#pauseMs)]), this.#signal);
+  }
+
+  get #now(): number {
+    return this.#deps.options.runtime.now();
+  }
+
+  /** The pause after a round without an outcome. */
+  get #pauseMs(): number {
+    return this.#deps.roundTrip.pauseMs;
+  }
+
+  get #signal(): Abortable {
+    return this.#turn.signal;
+  }
+
+  /**
+   * Runs a ballot at once if the id seems to be new, and all its holders can vote. Otherwise finds the owner first,
+   * and then loses, runs a ballot, waits for the host, or finds again after a pause.
+   */
+  async #runRound(hasOtherTransports: boolean): Promise<RoundResult> {
+    const knownStep = hasOtherTransports
+      ? undefined
+      : (this.#stepForKnownSuccessor() ?? this.#stepForKnownSilentOwner());
+    const needsFind = this.#mayHaveHost() || hasOtherTransports;
+    if (!needsFind && knownStep === undefined) return this.#runBallotInGroup({ stamp: NO_STAMP });
+    const step = knownStep ?? (await this.#findOrAwaitOtherFind());
+    if (step === undefined) return RETRY_AT_ONCE;
+    if (step.type === 'lose') return step;
+    if (step.type === 'ballot') return this.#runBallotInGroup(step.dead);
+    const host = step.type === 'awaitHost' ? step.copy.contact : undefined;
+    const remedy =
+      host === undefined ? '' : `: check the process at ${placeTextOf(host)}, and the network to it`;
+    this.#whyUndecided = `its host does not count as dead yet${remedy}`;
+    return step.type === 'awaitHost' ? this.#awaitHost(step.copy, step.until) : retryAfter(this.#pauseMs);
+  }
+
+  /**
+   * The next step without a find, if the owner is a host that we already know to be silent. A process dies as a whole,
+   * so one find proves that for all its ids. If the id has a newer owner, a voter refuses, and finds take over.
+   *
+   * The owner must have a lease: only then do we ask other nodes whether they still hear from it.
+   */
+  #stepForKnownSilentOwner(): AfterFind | undefined {
+    const { silentHosts } = this.#deps.claims;
+    if (silentHosts.size === 0 || this.#hasTriedTakeOver || this.#isKnownToCluster) return undefined;
+    const copy = this.#awaitedOwner ?? knownOwnerOf(this.#deps, this.#contact.id);
+    if (!copy?.leaseMs || copy.stamp < this.#newestRegistration.stamp || !silentHosts.isKnownSilent(copy))
+      return undefined;
+    this.#awaitedOwner = copy;
+    this.#turn.releaseBallotSlot();
+    return this.#stepAfter({ type: 'silent', copy, silentSince: silentHosts.startProbing(copy) }, this.#now);
+  }
+
+  /** If another host has just announced its takeover from the owner that we await, a find would only confirm that. */
+  #stepForKnownSuccessor(): AfterFind | undefined {
+    const awaited = this.#awaitedOwner;
+    if (awaited === undefined || this.#isKnownToCluster || this.#deps.self.mayHaveHiddenTwin)
+      return undefined;
+    const copy = knownOwnerOf(this.#deps, this.#contact.id);
+    if (!copy?.leaseMs || copy.stamp <= awaited.stamp || copy.stamp < this.#newestRegistration.stamp)
+      return undefined;
+    const isFresh = isSeenAfter(copy, this.#now - times.minSilentHostMs);
+    const isServed = this.#deps.contacts.screening.staleness(copy) === undefined;
+    return isFresh && isServed ? { type: 'lose', owner: copy.contact } : undefined;
+  }
+
+  get #isKnownToCluster(): boolean {
+    const { extensions } = this.#deps;
+    const { id } = this.#contact;
+    return (extensions.find(id) ?? extensions.reservedForAbsentHost(id)) !== undefined;
+  }
+
+  /** Whether anything suggests that the id already has a host, so that a find must come before the ballot. */
+  #mayHaveHost(): boolean {
+    const hasHeardOfRegistration = this.#newestRegistration.stamp > NO_STAMP;
+    const mayHaveMissedWinner = this.#splitVotes > SPLITS_WITHOUT_FIND;
+    return (
+      this.#isKnownToCluster ||
+      hasHeardOfRegistration ||
+      mayHaveMissedWinner ||
+      this.#deps.self.mayHaveHiddenTwin
+    );
+  }
+
+  /**
+   * If the known owner has just failed, one find will probably show it silent for all its ids. So a claim that meets
+   * another one's find waits for that, once, and resolves to `undefined`.
+   */
+  async #findOrAwaitOtherFind(): Promise<AfterFind | undefined> {
+    const { findsOfFailedHosts } = this.#deps.claims;
+    const host = this.#hasAwaitedOtherFind ? undefined : failedOwnerOf(this.#deps, this.#contact.id);
+    const otherFind = host && findsOfFailedHosts.get(host);
+    if (otherFind) {
+      this.#hasAwaitedOtherFind = true;
+      this.#turn.releaseBallotSlot();
+      return abortable(otherFind, this.#signal);
+    }
+    const find = this.#turn.find(() => this.#findOwnerAndChooseStep());
+    if (host !== undefined) {
+      const forget = () => void findsOfFailedHosts.delete(host);
+      findsOfFailedHosts.set(host, find.then(forget, forget));
+    }
+    return find;
+  }
+
+  async #findOwnerAndChooseStep(): Promise<AfterFind> {
+    const findStartedAt = this.#now;
+    return this.#stepAfter(await this.#observeOwner(), findStartedAt);
+  }
+
+  #stepAfter(status: OwnerStatus, findStartedAt: number): AfterFind {
+    if (status.type === 'silent' && this.#isDenied(status.copy))
+      return { type: 'ballot', dead: { stamp: ballotStampOf(status.copy) } };
+    return afterFind(status, {
+      findStartedAt,
+      deadAfterMs: this.#deadAfterMs,
+      newestRegistration: this.#newestRegistration,
+    });
+  }
+
+  #isDenied({ contact, stamp }: HostCopy): boolean {
+    const isNewest = stamp >= this.#newestRegistration.stamp;
+    return isNewest && this.#deniedCopy?.stamp === stamp && this.#deniedCopy.contact.equals(contact);
+  }
+
+  /** Finds the id's host, and checks whether it responds. Starts probing a host that does not. */
+  async #observeOwner(): Promise<OwnerStatus> {
+    const { extensions, claims, alarms, roundTrip } = this.#deps;
+    const { id } = this.#contact;
+    const find = this.#findOwner();
+    // An unresponsive owner delays the find by a second or more. So once the find is late, start the wait for the
+    // owner that we know of, if any.
+    const whenLate = alarms.after(roundTrip.deadlineMs / 2, () => this.#probeKnownOwnerDuring(find));
+    let copy = await find.finally(() => whenLate.cancel());
+    // While a host is unhealthy or restarting, the cluster reserves its ids, and no claim can take them over.
+    const reservedByCluster = extensions.reservedForAbsentHost(id);
+    const listedByCluster = extensions.find(id);
+    if (copy === undefined && listedByCluster && !reservedByCluster)
+      copy = await this.#confirmListedContact(listedByCluster);
+
+    if (copy !== undefined) {
+      this.#assertIsNotSet(copy);
+      const isHostResponding = copy.silent !== 'host';
+      if (isHostResponding) {
+        claims.silentHosts.stopProbing(copy);
+        return { type: 'living', contact: copy.contact };
+      }
+      if (!reservedByCluster)
+        return { type: 'silent', copy, silentSince: claims.silentHosts.startProbing(copy) };
+    }
+
+    const clusterContact = listedByCluster ?? reservedByCluster;
+    if (clusterContact !== undefined) return { type: 'listed', contact: clusterContact };
+    this.#dropCopiesIfFormerHolder();
+    return { type: 'none' };
+  }
+
+  /** Withdrawals go only to the current holders, so our copies of an id that a find misses are probably left over. */
+  #dropCopiesIfFormerHolder(): void {
+    const { routing, contacts, handoff } = this.#deps;
+    const { id, key } = this.#contact;
+    if (!routing.isTooFarToHold(key)) return;
+    contacts.replicas.forget(id);
+    handoff?.receiver.drop(id, () => true);
+  }
+
+  #probeKnownOwnerDuring(find: Promise<unknown>): void {
+    const { contacts, claims } = this.#deps;
+    const copy = contacts.bestKnownCopy(this.#contact.id);
+    if (copy !== undefined && isHostCopy(copy) && !this.#isOurRegistration(copy))
+      claims.silentHosts.probeDuring(copy, find);
+  }
+
+  /** A set is merged from the contacts of several hosts, so no single host can claim it. */
+  #assertIsNotSet(copy: Copy): asserts copy is HostCopy {
+    if (copy.isMerge || this.#deps.arbitration.isSet(copy.contact)) throw claimOfSetError(this.#contact.id);
+  }
+
+  /** Finds the copy of the id's owner, even if that owner is unresponsive. `undefined` if no host is found. */
+  async #findOwner(): Promise<Copy | undefined> {
+    const { finder, contacts, claims } = this.#deps;
+    const { id } = this.#contact;
+    const signal = this.#signal;
+    const foundCopy = await finder.findCopy(id, { ...reads.owner, signal });
+    if (foundCopy === undefined || !this.#isOurRegistration(foundCopy)) return foundCopy;
+    if (claims.ownerships.has(id)) return foundCopy;
+    // We found our own unclaimed registration. Finds prefer hosts that respond, so it may be hiding an
+    // unresponsive owner, which we must wait for. Read the stored copies again, without asking their hosts.
+    const bestStoredCopy = await finder.findCopy(id, { ...reads.held, signal });
+    const copies = [bestStoredCopy, ...contacts.presumedDeadCopiesOf(id)];
+    const otherHostsCopy = copies.find((copy) => copy !== undefined && !this.#isOurRegistration(copy));
+    if (otherHostsCopy !== undefined) return { ...otherHostsCopy, silent: 'host' };
+    const isStillRegistered = contacts.activeRegistration(id) !== undefined;
+    return isStillRegistered ? foundCopy : undefined;
+  }
+
+  #isOurRegistration(copy: Copy): boolean {
+    return this.#deps.contacts.registrations.get(this.#contact.id)?.equals(copy.contact) === true;
+  }
+
+  /**
+   * Asks the host of a contact that only the cluster lists, because that host may have died unnoticed. Resolves
+   * to `undefined` if the host no longer has the id.
+   */
+  #confirmListedContact(contact: EncodedContact): Promise<Copy | undefined> {
+    const confirmedCopy = asConfirmed(unconfirmedCopy(contact, this.#now + limits.cacheMs), this.#now);
+    // We borrow the status `outranked`, which normally means that another contact may have beaten this one. It
+    // has the effect that we need: the host is always asked, but the copy is kept if the host does not respond.
+    const copy = asOutranked(confirmedCopy);
+    const confirmOptions = { maxAgeMs: 0, alive: false, waitMs: 2 * this.#deps.roundTrip.deadlineMs };
+    return abortable(
+      Promise.resolve(this.#deps.confirmer.confirmedValueOf([copy], confirmOptions)),
+      this.#signal,
+    );
+  }
+
+  /**
+   * Waits for an unresponsive host, and extends the claim's deadline to allow for the wait. If the host responds
+   * or has had time to restart, asks whether it still has the id.
+   */
+  async #awaitHost(copy: HostCopy, until: number): Promise<RoundResult> {
+    const { claims } = this.#deps;
+    this.#awaitedOwner = copy;
+    this.#noteRegistration(copy.stamp);
+    this.#hostRestartedAt ??= claims.silentHosts.restartedAt(copy);
+    const restartGraceMs = this.#hostRestartedAt === undefined ? 0 : times.restartGraceMs;
+    this.#turn.extendDeadline(takeoverWaitMsOf(copy, this.#deadAfterMs) + restartGraceMs);
+    const response = await claims.silentHosts.awaitResponse(copy, until, this.#signal);
+    if (typeof response === 'object') return this.#actOnHostsAnswer(copy, response);
+    this.#hostRestartedAt ??= claims.silentHosts.restartedAt(copy);
+    const isRestartGraceOver = this.#now >= (this.#hostRestartedAt ?? Infinity) + times.restartGraceMs;
+    // The host has not responded, so start the next round. Its find decides whether we have waited long enough.
+    if (!response && !isRestartGraceOver) return RETRY_AT_ONCE;
+    // Ask now, not through another find: by then, an overloaded host may be unresponsive again.
+    const confirmation = await abortable(claims.silentHosts.askAgain(copy), this.#signal);
+    const isStillStarting = confirmation.type === 'silent' && confirmation.isStarting;
+    if (isStillStarting) this.#hostRestartedAt ??= this.#now;
+    // A restarted host that has not registered the id in time counts as dead.
+    if (isStillStarting && isRestartGraceOver)
+      return this.#runBallot({ stamp: ballotStampOf(copy), owner: copy });
+    return this.#actOnHostsAnswer(copy, confirmation);
+  }
+
+  /** Loses if the host still has the id, runs a ballot if the host has given the id up, and otherwise retries. */
+  #actOnHostsAnswer(copy: HostCopy, answer: Confirmation): RoundResult | Promise<RoundResult> {
+    if (answer.type === 'confirmed' && answer.better === undefined)
+      return { type: 'lose', owner: answer.copy.contact };
+    if (answer.type === 'denied' && answer.better === undefined) {
+      this.#deniedCopy = copy;
+      return this.#runBallot({ stamp: ballotStampOf(copy) });
+    }
+    // The host gave no clear answer, or knows of a contact that beats its own.
+    return retryAfter(SHORT_PAUSE_FRACTION * this.#pauseMs);
+  }
+
+  /** Remembers the registration if it is newer than any that this claim has heard of. Returns whether it is. */
+  #noteRegistration(stamp: number): boolean {
+    if (stamp <= this.#newestRegistration.stamp) return false;
+    this.#newestRegistration = { stamp, firstSeenAt: this.#now };
+    this.#hostRestartedAt = undefined;
+    return true;
+  }
+
+  /** Runs a ballot with the next group. If it would replace an owner, first checks once more that the owner is dead. */
+  async #runBallotInGroup(dead: DeadOwner): Promise<RoundResult> {
+    const { ballots, ownerships, silentHosts } = this.#deps.claims;
+    const group = ballots.pacer.awaitGroup();
+    if (group !== undefined) await abortable(group, this.#signal);
+    if (dead.owner === undefined) return this.#runBallot(dead);
+    ownerships.assertKeyMayRegister(this.#contact, dead.owner.contact);
+    this.#whyUndecided = 'its host is silent, and so are most of the closest nodes';
+    const isDead = silentHosts.isDead(dead.owner, takeoverWaitMsOf(dead.owner, this.#deadAfterMs));
+    return (await abortable(isDead, this.#signal)) ? this.#runBallot(dead) : retryAfter(this.#pauseMs);
+  }
+
+  /** Runs one ballot, and turns its outcome into a decision or a pause before the next round. */
+  async #runBallot(dead: DeadOwner): Promise<RoundResult> {
+    const { claims, contacts } = this.#deps;
+    const isTakeOver = dead.stamp > NO_STAMP;
+    const ownContact = isTakeOver ? contacts.activeRegistration(this.#contact.id) : undefined;
+    // With the other host dead, our existing registration has the id, so no vote is needed. `lose` only names
+    // the owner: the caller sees that it is this node, and reports success.
+    if (ownContact !== undefined) return { type: 'lose', owner: ownContact };
+    if (this.#deps.self.mayHaveHiddenTwin && (await this.#meetsTwin())) {
+      this.#whyUndecided = 'another process with the key of this node claims it, too';
+      return retryAfter(2 * this.#pauseMs * randomFraction(this.#deps.options.runtime));
+    }
+    const startedAt = this.#now;
+    if (this.keeps === 'none') this.keeps = 'own';
+    const outcome = await claims.ballots.run(this.#contact.id, dead.stamp, this.#signal, () => {
+      this.keeps = 'all';
+      // The requests for pledges leave together with those for votes, and so cost no round trip.
+      if (!this.#signal.aborted) this.pledge?.ask();
+    });
+    const tookMs = this.#now - startedAt;
+    // A split vote says nothing new about the owner.
+    const isSplit =
+      (outcome.type === 'yield' || outcome.type === 'retry') && this.#splitVotes < SPLITS_WITHOUT_FIND;
+    this.#hasTriedTakeOver ||= isTakeOver && !isSplit;
+    // Keep our reservations if we have won or will retry shortly. Otherwise voters may give them to others.
+    this.keeps = ['granted', 'retry', 'changing'].includes(outcome.type) ? 'all' : 'none';
+    if (outcome.type !== 'granted') return this.#retryAfterFailedBallot(outcome, tookMs);
+    // If the ballot took this long, for example because this process was paused, the holders may have given our
+    // reservations to another claimant. So we discard the win and start another round.
+    if (tookMs >= times.reservedMs) return RETRY_AT_ONCE;
+    const voteAgain = () => this.#voteAgain(dead);
+    return { type: 'win', dead, holders: outcome.holders, ballotStartedAt: startedAt, voteAgain };
+  }
+
+  /**
+   * Voters cannot tell two client-only processes with one key apart, and would grant the id to both. So each first says
+   * that it is claiming, and then asks the other through the relays. At least one of them sees the other, and backs off.
+   */
+  async #meetsTwin(): Promise<boolean> {
+    this.keeps = 'all';
+    const isClaimed = await abortable(this.#deps.registrar.isClaimedByTwin(this.#contact.id), this.#signal);
+    if (isClaimed) this.keeps = 'none';
+    return isClaimed;
+  }
+
+  /** Records why the ballot has failed, and chooses the pause before the next round. */
+  #retryAfterFailedBallot(
+    outcome: Exclude<BallotOutcome, { type: 'granted' }>,
+    ballotMs: number,
+  ): RoundResult {
+    switch (outcome.type) {
+      case 'taken': {
+        const isNewRegistration = this.#noteRegistration(outcome.stamp);
+        // Look for the host of a new registration at once. If we already knew of it, pause to avoid a tight loop.
+        if (!isNewRegistration) return retryAfter(this.#pauseMs);
+        this.#whyUndecided = 'its host does not count as dead yet';
+        return RETRY_AT_ONCE;
+      }
+      case 'changing':
+        this.#whyUndecided = 'its holders are joining or closing';
+        return retryAfter(SHORT_PAUSE_FRACTION * this.#pauseMs);
+      case 'forming':
+        this.#whyUndecided = `this node has not met more than half of expect: ${this.#deps.options.expected} yet`;
+        return retryAfter(SHORT_PAUSE_FRACTION * this.#pauseMs);
+      case 'noQuorum':
+        this.#whyUndecided = `fewer nodes respond than quorum: ${this.#deps.options.quorum}`;
+        return retryAfter(this.#pauseMs);
+      case 'uneven':
+        this.#whyUndecided = 'a partition has just healed, or some nodes reach both of its sides';
+        return retryAfter(this.#pauseMs);
+      case 'undecided':
+        this.#whyUndecided = 'most holders are silent';
+        return retryAfter(this.#pauseMs);
+      case 'abstained':
+        this.#whyUndecided = HOLDERS_ABSTAIN;
+        return retryAfter(this.#pauseMs);
+      case 'yield':
+      case 'retry':
+        this.#whyUndecided = 'other hosts claim it, too';
+        return this.#backOffAfterSplitVote(outcome.type, ballotMs);
+    }
+  }
+
+  /**
+   * Backs off exponentially when a rival claimant has reserved the id. `yield` means that the rival has
+   * priority.
+   */
+  #backOffAfterSplitVote(verdict: 'yield' | 'retry', ballotMs: number): RoundResult {
+    // Yielding must leave the rival time for two ballots: one makes the voters drop our reservations, and the
+    // next wins. So that wait starts longer and doubles every time, while a `retry` doubles only every fourth
+    // time.
+    const ballotsToWait = verdict === 'yield' ? 4 * 2 ** this.#yields++ : 2 ** (this.#splitVotes / 4);
+    this.#splitVotes++;
+    // One paused voter inflates both `ballotMs` and `#pauseMs`, so there is also a fixed limit. A rival's ballot
+    // that takes longer than this limit cannot win anyway.
+    const maxBackoffMs = Math.min(3 * this.#pauseMs, times.reservedMs);
+    const backoffMs = Math.min(ballotsToWait * Math.max(ballotMs, MIN_BALLOT_MS), maxBackoffMs);
+    return retryAfter(jittered(this.#deps.options.runtime, backoffMs, BACKOFF_JITTER));
+  }
+
+  /**
+   * Repeats the ballot, for when our reservations may have expired before the holders stored our contact.
+   * Resolves to whether the id is granted again. Only other nodes are asked: we have registered the id by now,
+   * and would refuse our own claim.
+   */
+  async #voteAgain({ stamp }: DeadOwner): Promise<boolean> {
+    const ballot = this.#deps.claims.ballots.askOthers(this.#contact.id, stamp, this.#signal);
+    const { type } = await ballot.catch((error) => this.#retryOrThrow(error));
+    return type === 'granted';
+  }
+
+  /** Turns a transient error into another round. @throws any other error, and every error after an abort. */
+  #retryOrThrow(error: unknown): RoundResult {
+    this.keeps = 'none';
+    if (this.#signal.aborted || !isTransient(error)) throw error;
+    const mayBeOnlyNode = error.code === 'ERR_NO_NODES' && this.#deps.options.expected !== 1;
+    const { state, seeksOthers } = this.#deps.bootstrap;
+    this.#whyUndecided =
+      mayBeOnlyNode && !seeksOthers
+        ? `${error.message}. A node claims alone only with \`expect: 1\``
+        : error.message;
+    if (mayBeOnlyNode && state === 'alone')
+      this.#deps.reports.raise({
+        name: 'isolated',
+        key: 'claims',
+        warning: new DisgoverError('NO_NODES', seeksOthers ? SEEDS_LEAD_NOWHERE : WAITS_FOR_SECOND_NODE),
+        lasts: () => this.#deps.bootstrap.state !== 'joined',
+        isLoud: true,
+      });
+    return retryAfter(this.#pauseMs);
+  }
+}
+
+export function claimOfSetError(id: ContactId): DisgoverError {
+  return new DisgoverError(
+    'CLAIM_OF_SET',
+    `${quoteId(id)} is a set, which has no single owner: use register`,
+  );
+}

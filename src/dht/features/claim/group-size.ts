@@ -1,0 +1,162 @@
+// Holds claims back while this node is in touch with too few others. `quorum.ts` asks for a majority of the nodes that we
+// know, and a group that is still forming, or has been split for long, may know only its own part. The two options
+// `expect` and `quorum` give a number that does not depend on what we know.
+//
+// Invariants:
+// - Of nodes that start together with `expect`, at most one part grants or wins a claim in the first times.silentNodeMs.
+// - With `quorum`, and fewer than twice as many nodes, at most one side of a partition wins a claim or renews a lease
+//   (`claim/leases.ts`). Neither time nor a refused connection lowers the number.
+//
+// Two quorums share a node, but that node may have restarted and lost an owner's copy. So while some node is silent, and
+// could have that copy, nodes count towards a claimant's quorum only once they have had the time to fetch it.
+// Pledges make that wait needless.
+
+import type { Reporter } from '../../../base/conditions.js';
+import { DisgoverError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
+import { LatestMap } from '../../../base/runtime/latest-map.js';
+import { placeTextOf } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Liveness } from '../../kademlia/liveness/liveness.js';
+import { type Quorum, RECENT_RESPONSE_MS } from '../../kademlia/liveness/quorum.js';
+import type { Routing } from '../../kademlia/routing/routing.js';
+import type { ResolvedOptions } from '../../options.js';
+import type { OwnNode } from '../../own-node.js';
+import { times } from '../../times.js';
+
+export interface GroupSizeDeps {
+  readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'quorum' | 'runtime'>;
+  readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
+  readonly routing: Pick<Routing, 'size' | 'closest'>;
+  readonly reports: Pick<Reporter, 'raise'>;
+  readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes'>;
+  readonly quorum: Pick<Quorum, 'ping'>;
+  readonly groupTerms:
+    | { readonly doAllPledge: boolean; readonly current: { readonly quorum: number } }
+    | undefined;
+}
+
+/** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
+export const NEW_NODE_MS = 15_000;
+
+/** When a whole group stops, its last nodes lack the quorum for a moment. */
+const QUORUM_LOST_MS = 10_000;
+/** A readiness probe relies on a peer's response for this long. */
+const QUIET_MS = 10_000;
+
+export class GroupSize {
+  readonly #deps: GroupSizeDeps;
+  /** The group may have shrunk since `expect` was chosen, so the wait for it ends at this time. */
+  #formingUntil: number;
+  #hasHadQuorum = false;
+  /** With `quorum`, when the latest nodes have entered the routing table. */
+  readonly #addedAt = new LatestMap<string, number>(limits.changesRemembered);
+
+  constructor(deps: GroupSizeDeps) {
+    const { expected = 1, runtime } = deps.options;
+    this.#deps = deps;
+    this.#formingUntil = expected > 1 ? runtime.now() + times.silentNodeMs : Number.NEGATIVE_INFINITY;
+  }
+
+  /** True until we have seen more than half of the expected nodes, or a listening peer that has. */
+  get isForming(): boolean {
+    return this.#deps.options.runtime.now() < this.#formingUntil;
+  }
+
+  onFormedPeer(): void {
+    this.#formingUntil = Number.NEGATIVE_INFINITY;
+  }
+
+  onNodeAdded(node: EncodedContact): void {
+    const { options, reports } = this.#deps;
+    const { expected = 1, quorum, k } = options;
+    const seen = this.#knownCount;
+    // A routing table never lists a large group in full, hence the limit of k.
+    if (seen > expected / 2 || seen >= k) this.onFormedPeer();
+    if (quorum === undefined) return;
+    this.#addedAt.set(node.id, options.runtime.now());
+    if (seen >= quorum) this.#hasHadQuorum = true;
+    if (seen < 2 * quorum) return;
+    const detail = `the group has twice as many nodes as quorum: ${quorum}, so both sides of a partition could own a name`;
+    const warning = new DisgoverError('QUORUM_TOO_SMALL', detail);
+    reports.raise({
+      name: 'quorumTooSmall',
+      warning,
+      lasts: () => this.#knownCount >= 2 * quorum,
+      isLoud: true,
+    });
+  }
+
+  /** A claim with `wait` never rejects, so without this a job could run nowhere unnoticed. */
+  reportIfBelowQuorum(): void {
+    const { self, routing, reports } = this.#deps;
+    const quorum = this.#quorumInForce;
+    const detail = this.#whyBelowQuorum;
+    if (detail === undefined) return;
+    const afterMs = this.#hasHadQuorum ? QUORUM_LOST_MS : times.silentNodeMs;
+    const warning = new DisgoverError('CLAIM_UNDECIDED', detail);
+    reports.raise({
+      name: 'belowQuorum',
+      warning,
+      get fields() {
+        return { quorum, peers: routing.closest(self.contact.key, quorum).map(placeTextOf) };
+      },
+      afterMs,
+      // Every group starts below its quorum. That is not worth a line in the log, but a probe must see it.
+      isListedAtOnce: !this.#hasHadQuorum,
+      lasts: () => this.#whyBelowQuorum !== undefined,
+      isLoud: true,
+    });
+  }
+
+  /** Says why the quorum is missing, if it is. An idle node would not notice that for long, so this also pings quiet peers. */
+  checkQuorum(): string | undefined {
+    const { options, self, routing, liveness, quorum } = this.#deps;
+    const needed = this.#quorumInForce - 1;
+    if (needed > 0)
+      for (const node of routing.closest(self.contact.key, needed))
+        if (liveness.reachedAt(node) < options.runtime.now() - QUIET_MS) void quorum.ping(node);
+    return this.#whyBelowQuorum;
+  }
+
+  /** Whether as many nodes respond as the option `quorum` demands, including this one. Never rejects. */
+  reachesQuorum(): boolean | Promise<boolean> {
+    const { options, self, routing, liveness, quorum } = this.#deps;
+    if (options.quorum === undefined) return true;
+    const needed = options.quorum - this.#selfCount;
+    const mayMissOwner = !this.#deps.groupTerms?.doAllPledge && liveness.recentlySilentNodes().length > 0;
+    const newSince = mayMissOwner ? options.runtime.now() - NEW_NODE_MS : Infinity;
+    const isNew = ({ id }: EncodedContact) => (this.#addedAt.get(id) ?? -Infinity) > newSince;
+    const nodes = routing.closest(self.contact.key, 2 * options.quorum).filter((node) => !isNew(node));
+    const since = options.runtime.now() - RECENT_RESPONSE_MS;
+    const isReached = (node: EncodedContact) => liveness.reachedAt(node) >= since;
+    const isEnough = () => nodes.filter(isReached).length >= needed;
+    if (isEnough()) return true;
+    return new Promise((resolve) => {
+      const pings = nodes.filter((node) => !isReached(node)).map((node) => quorum.ping(node));
+      for (const ping of pings) void ping.then(() => isEnough() && resolve(true));
+      void Promise.all(pings).then(() => resolve(isEnough()));
+    });
+  }
+
+  /** 0 for a client-only node, because its table is incomplete. Its undecided claims are reported instead. */
+  get #quorumInForce(): number {
+    const { options, self, groupTerms } = this.#deps;
+    return self.isClientOnly ? 0 : ((groupTerms?.current ?? options).quorum ?? 0);
+  }
+
+  get #whyBelowQuorum(): string | undefined {
+    const quorum = this.#quorumInForce;
+    if (this.#knownCount >= quorum) return undefined;
+    const origin = quorum === this.#deps.options.quorum ? '' : ' (raised by a peer)';
+    return `fewer nodes respond than quorum: ${quorum}${origin}, so no claims or actors run here: start more nodes, or check the network`;
+  }
+
+  get #knownCount(): number {
+    return this.#deps.routing.size + this.#selfCount;
+  }
+
+  get #selfCount(): number {
+    return this.#deps.self.isClientOnly ? 0 : 1;
+  }
+}

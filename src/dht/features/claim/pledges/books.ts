@@ -1,0 +1,52 @@
+// A host's books, one for each lease. A book is needed from a claim's first ballot on, and is kept for the next claims.
+
+import type { ClaimOptions } from '../../../../base/call-options.js';
+import { DisgoverError } from '../../../../base/errors.js';
+import { limits } from '../../../../base/limits.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import { keyOfTerms, type LeaseTerms } from '../lease-terms.js';
+import { Book, type BookDeps } from './book.js';
+import { Pledge } from './pledge.js';
+
+export class Books {
+  readonly #deps: BookDeps;
+  // One entry for each lease of the claims since the last `dropEmpty`.
+  readonly #byTerms = new Map<number, Book>();
+
+  constructor(deps: BookDeps) {
+    this.#deps = deps;
+  }
+
+  /** Gives a claim its lease. @throws `ERR_BAD_OPTION` if it has a longer one than `maxLeaseMs`. */
+  withLease(options: ClaimOptions): ClaimOptions {
+    const maxLeaseMs = this.#deps.options.maxLeaseMs as number;
+    const { ttlMs = limits.registrationMs, leaseMs = Math.min(maxLeaseMs, Math.floor(ttlMs / 3)) } = options;
+    if (leaseMs > maxLeaseMs)
+      throw new DisgoverError(
+        'BAD_OPTION',
+        `leaseMs must be at most the node's maxLeaseMs of ${maxLeaseMs}, got ${leaseMs}`,
+      );
+    return { ...options, leaseMs };
+  }
+
+  of(terms: LeaseTerms): Book {
+    const key = keyOfTerms(terms);
+    const book = this.#byTerms.get(key) ?? new Book(this.#deps, terms);
+    this.#byTerms.set(key, book);
+    return book;
+  }
+
+  pledgeFor(contact: EncodedContact, terms: LeaseTerms): Pledge {
+    return new Pledge(this.of(terms), contact);
+  }
+
+  /** Must not be called while a claim is running, which may be about to use an empty book. */
+  dropEmpty(): void {
+    for (const [key, book] of this.#byTerms) if (book.isEmpty) this.#byTerms.delete(key);
+  }
+
+  /** Frees all names. The host must no longer own any. */
+  close(): void {
+    for (const book of this.#byTerms.values()) book.end();
+  }
+}

@@ -1,0 +1,174 @@
+// The services of a relay: it passes PINGs on to hosts that cannot be dialled, forwards their contacts, and
+// runs finds for nodes that have fewer transports.
+
+import { Refusal } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import type { Abortable } from '../../../base/runtime/abort.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Exact, Freshness, HostAnswer, Question } from '../../../base/wire/messages.js';
+import { reachOf } from '../../../base/wire/reach.js';
+import { findNodeOf } from '../../../net/rpc/client.js';
+import type { Session } from '../../../net/session/session.js';
+import type { Arbitration } from '../../arbitration/arbitrate.js';
+import { copyToWire } from '../../entities/confirm/wire-copies.js';
+import type { NodeDeps } from '../../entities/deps.js';
+import type { RelayHooks } from '../../entities/hooks.js';
+import { announceFor, withdraw } from '../../entities/registrar/publish/announce.js';
+import { times } from '../../times.js';
+import { FindsForOthers } from './finds-for-others.js';
+import { Forwarder } from './forwarder.js';
+import { RelayedHosts } from './relayed-hosts.js';
+
+export type RelayServiceDeps = Pick<
+  NodeDeps,
+  'options' | 'self' | 'alarms' | 'arbitration' | 'contacts' | 'routing' | 'lookupRunner' | 'finder'
+>;
+
+export class RelayService implements RelayHooks {
+  readonly hosts: RelayedHosts;
+  readonly #forwarder: Forwarder;
+  readonly finds: FindsForOthers<Exact>;
+  // At most limits.relayedIdsPerSession ids for each session.
+  readonly #idsToPrompt = new WeakMap<Session, Set<ContactId>>();
+  readonly #arbitration: Arbitration;
+  readonly #alarms: RelayServiceDeps['alarms'];
+
+  constructor(deps: RelayServiceDeps) {
+    const { alarms, arbitration, self } = deps;
+    const { runtime } = deps.options;
+    this.#arbitration = arbitration;
+    this.#alarms = alarms;
+    this.hosts = new RelayedHosts(self.contact.id, () => runtime.now(), deps.options.maxSessions);
+    this.finds = new FindsForOthers((id, options, signal) => findForOtherNode(id, options, signal, deps));
+    this.#forwarder = new Forwarder({
+      now: () => runtime.now(),
+      alarms,
+      randomBytes: (count) => runtime.randomBytes(count),
+      knowsNodesUnreachableBy: (host) => deps.routing.hasNodeOutside(reachOf(host)),
+      announce: (contact, host) => announceFor(contact, host, deps),
+      withdraw: (contact, host) => withdraw(contact, deps, {}, host),
+    });
+  }
+
+  askHost(id: ContactId, question?: Question): Promise<HostAnswer> | Refusal | undefined {
+    return this.hosts.ping(id, undefined, question);
+  }
+
+  /** Whether a connected host has announced exactly this contact and has not withdrawn it. */
+  isRelayed(contact: EncodedContact): boolean {
+    return this.hosts.get(contact.id)?.contact.equals(contact) === true;
+  }
+
+  /**
+   * Handles a contact that a host has published. If we are that host's relay, forwards the contact to its holders,
+   * and passes future PINGs for the id to the host. But if the PINGs now go to another host, whose contact the
+   * arbiter prefers, they keep going there provided that it still returns a contact.
+   */
+  handleAnnounce(contact: EncodedContact, session: Session): void {
+    if (this.hosts.acceptHost(contact, session)) this.#forwarder.add('announced', contact, session);
+    if (this.#hasOtherHostWithBetterContact(contact, session))
+      void this.#rerouteIfHostIsSilent(contact, session);
+    else this.hosts.add(contact, session);
+  }
+
+  /** Stops passing PINGs for the id to this host. If we are its relay, forwards the withdrawal to the holders. */
+  handleWithdrawal(contact: EncodedContact, session: Session): void {
+    const wasRouted = this.hosts.remove(contact.id, session);
+    if (wasRouted || this.hosts.acceptHost(contact, session))
+      this.#forwarder.add('withdrawn', contact, session);
+    for (const twin of this.hosts.twinsOf(session)) void this.#promptTwin(twin, contact.id);
+  }
+
+  /**
+   * Holders keep one copy for all processes of a key, so the withdrawal of one ends the registration of its twin too. Once
+   * the withdrawal has spread, we tell the twin that its contact is superseded, which makes it announce the id again.
+   */
+  async #promptTwin(twin: Session, withdrawnId: ContactId): Promise<void> {
+    const queued = this.#idsToPrompt.get(twin);
+    if (queued !== undefined) {
+      if (queued.size < limits.relayedIdsPerSession) queued.add(withdrawnId);
+      return;
+    }
+    const ids = new Set([withdrawnId]);
+    const question = { host: twin.peer?.id, isOutranked: true };
+    this.#idsToPrompt.set(twin, ids);
+    while (ids.size > 0 && twin.isOpen) {
+      const dueIds = [...ids];
+      ids.clear();
+      await this.#alarms.sleep(times.closeSilenceMs);
+      for (const id of dueIds) await this.hosts.ping(id, undefined, question);
+    }
+    this.#idsToPrompt.delete(twin);
+  }
+
+  /** Drops the routes, queued announces and running finds of a session that has ended. */
+  forget(session: Session): void {
+    for (const service of [this.hosts, this.#forwarder, this.finds]) service.forget(session);
+  }
+
+  /**
+   * Tells the hosts that this relay is closing. Each host responds once it is reachable through other relays.
+   * Resolves when all have responded, or after times.closeSilenceMs, and never rejects. Returns `undefined` if
+   * there are no hosts.
+   */
+  dismissHosts(): Promise<unknown> | undefined {
+    const responses = this.hosts.sessions.map(sendClosingNotice);
+    if (responses.length === 0) return undefined;
+    return Promise.race([Promise.allSettled(responses), this.#alarms.sleep(times.closeSilenceMs)]);
+  }
+
+  /** The sizes of this service's tables and queues, for diagnostics. */
+  sizes() {
+    const forwarder = this.#forwarder;
+    return {
+      finds: this.finds.size,
+      relayed: this.hosts.size,
+      onward: { waiting: forwarder.size, hosts: forwarder.hostCount, shares: forwarder.bucketCount },
+    };
+  }
+
+  close(): void {
+    this.#forwarder.close();
+  }
+
+  /** Whether the id is already routed to a different host, and the arbiter prefers that host's contact. */
+  #hasOtherHostWithBetterContact(contact: EncodedContact, session: Session): boolean {
+    const currentHost = this.hosts.get(contact.id);
+    if (currentHost === undefined || currentHost.session.peer?.id === session.peer?.id) return false;
+    return this.#arbitration.decide(currentHost.contact, contact) === currentHost.contact;
+  }
+
+  /**
+   * Pings the host to which the id is routed now. If that host no longer returns a contact, routes the id to
+   * `session` instead. A `Refusal` proves nothing about the host, so the route then stays.
+   */
+  async #rerouteIfHostIsSilent(contact: EncodedContact, session: Session): Promise<void> {
+    const answer = await this.hosts.ping(contact.id);
+    const isSilent = !(answer instanceof Refusal) && answer?.contact === undefined;
+    if (isSilent && session.endedBy === undefined) this.hosts.add(contact, session);
+  }
+}
+
+/** Runs a find that another node has requested, and converts the result to its form in a response. */
+async function findForOtherNode(
+  id: ContactId,
+  { maxAgeMs, alive }: Freshness,
+  signal: Abortable,
+  deps: RelayServiceDeps,
+): Promise<Exact | undefined> {
+  const startedAt = deps.options.runtime.now();
+  // Bypass our cache if the requester's `maxAgeMs` would accept older entries than a default find does.
+  const fresh = maxAgeMs > limits.cacheMs;
+  const findOptions = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
+  const value = await deps.finder.findCopy(id, findOptions);
+  return value === undefined ? undefined : copyToWire(value, startedAt);
+}
+
+/** Tells a host that this relay is closing, in a FIND-NODE request. Resolves when the host responds. */
+function sendClosingNotice(session: Session): Promise<unknown> {
+  const host = session.peer as EncodedContact;
+  const query = { target: { id: host.idBytes }, closing: { withdrawsAll: false } };
+  const makeRequest = (requestId: number) => ({ ...findNodeOf(query), requestId });
+  return session.pending.request(makeRequest, 'nodes', { extraMs: times.closeSilenceMs });
+}

@@ -1,0 +1,24 @@
+// Kademlia's only calls to the floor above. A node that holds replicas fetches them while it joins, and moves them when peers
+// leave. `src/node/serving.ts` connects these hooks, so a client-only node has none.
+
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Share } from '../../base/wire/messages.js';
+import type { Session } from '../../net/session/session.js';
+import type { QueryStep } from './lookup/run-lookup.js';
+
+export interface ReplicaHooks {
+  /** Whether this node has fetched the replicas that it should hold. */
+  isSettled(): boolean;
+  onSeedAnswered(seed: EncodedContact): void;
+  /** Called before each lookup of our own key. A fetch that it returns travels with that lookup. */
+  beginFetch(isJoining: boolean): ReplicaFetch | undefined;
+  finishFetch(fetch: ReplicaFetch): void;
+  onGoodbye(node: EncodedContact): void;
+  /** A node has exited, and the session leads to another process with its id. */
+  onSuccessor(session: Session): void;
+}
+
+export interface ReplicaFetch {
+  readonly shareRequest: Share;
+  onStep(step: QueryStep): void;
+}

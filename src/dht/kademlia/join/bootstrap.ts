@@ -1,0 +1,256 @@
+// Connects a node to its first peers. Reads the seed sources and passes their seeds to `Join`.
+
+import { type CallOptions, NO_OPTIONS } from '../../../base/call-options.js';
+import type { Seed, SourceContext } from '../../../base/contracts/bootstrap-source.js';
+import type { TransportInfo } from '../../../base/contracts/transport.js';
+import type { DisgoverError } from '../../../base/errors.js';
+import { joinBytes, utf8 } from '../../../base/id/bytes.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import type { Abortable } from '../../../base/runtime/abort.js';
+import { shuffled } from '../../../base/runtime/random.js';
+import { wallClock } from '../../../base/runtime/wall-clock.js';
+import { addressesOf, addressKey } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { DialTarget } from '../../../net/session/dial-policy.js';
+import type { BootstrapReport, BootstrapView, JoinState } from '../../join-report.js';
+import { resolveSeed } from '../../seed.js';
+import type { KademliaDeps } from '../deps.js';
+import { explain } from './explain.js';
+import { Join } from './join.js';
+import { JoinReports } from './join-reports.js';
+import { ENOUGH_NODES, type Peers } from './peers.js';
+import { Reachability } from './reachability.js';
+import type { SeedOrigin } from './seed-list.js';
+import type { SelfLookup } from './self-lookup.js';
+import { Sources } from './sources.js';
+
+export interface BootstrapDeps
+  extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> {
+  readonly selfLookup: SelfLookup;
+  readonly peers: Peers;
+}
+
+/** The origin of the seeds that the application passes as an option. */
+const SEEDS_OPTION_ORIGIN: SeedOrigin = { name: 'option seeds' };
+/**
+ * Seed plugins can have bytes signed with the group's secret. This prefix is signed along with them, so that the
+ * signature cannot be replayed in a handshake.
+ */
+const SEAL_PREFIX = utf8('disgover seeds\0');
+
+export class Bootstrap implements BootstrapView {
+  readonly reachability: Reachability;
+  readonly #deps: BootstrapDeps;
+  readonly #join: Join;
+  readonly #sources: Sources;
+  readonly #reports: JoinReports;
+  #isStarted = false;
+
+  constructor(deps: BootstrapDeps) {
+    this.#deps = deps;
+    this.reachability = new Reachability(deps, () => this.#join.update());
+    this.#sources = this.#createSources();
+    this.#join = this.#createJoin();
+    this.#reports = new JoinReports(deps, this.#join, this.reachability);
+  }
+
+  get state(): JoinState {
+    return this.#join.state;
+  }
+
+  /** Whether the node has ever been `joined`. */
+  get wasJoined(): boolean {
+    return this.#join.wasJoined;
+  }
+
+  /**
+   * Whether the application has said where to look for other nodes. If so, no message may advise `expect: 1`: nodes
+   * that fail to meet would each own the same names.
+   */
+  get seeksOthers(): boolean {
+    return (
+      this.#sources.all.length > 0 || this.#join.seeds.all.some(({ target }) => !this.#isOwnAddress(target))
+    );
+  }
+
+  /** The number of seeds, and a rejection or else the most recent error from any of them. */
+  get seedSummary(): { readonly count: number; readonly fault: DisgoverError | undefined } {
+    return { count: this.#join.seeds.withSpares.length, fault: this.#join.rejection ?? this.#join.lastFault };
+  }
+
+  /** Whether a seed has this address. `address` is a result of `addressKey`. */
+  isSeed(address: string): boolean {
+    return this.#join.seeds.has(address);
+  }
+
+  /**
+   * Starts the sources and asks the seeds. Resolves when this node has joined, or when all seeds have failed.
+   * @throws the signal's reason.
+   */
+  async start(signal?: Abortable): Promise<void> {
+    if (!this.#isStarted) {
+      this.#isStarted = true;
+      const { runtime, seeds } = this.#deps.options;
+      this.#join.setSeeds(SEEDS_OPTION_ORIGIN, shuffled(runtime, seeds));
+      this.#sources.start();
+    }
+    await this.#join.join(signal);
+  }
+
+  /** Ends the random wait before the first request to a seed. Resolves when the first join has ended. */
+  joinNow(): Promise<void> {
+    return this.#join.joinNow();
+  }
+
+  /** Whether to delay our reply to `asker`, because our own first join is still waiting for a seed. */
+  shouldDelayReplyTo(asker: EncodedContact): boolean {
+    // Never delay the reply to one of our own seeds, or each of the two nodes would wait for the other.
+    return this.#join.awaitsFirstSeed && !this.#isSeedNode(asker);
+  }
+
+  /** Replaces the seeds that were passed as an option. @throws DisgoverError `ERR_BAD_SEED`. */
+  setSeeds(seeds: readonly Seed[]): void {
+    const { runtime, transports } = this.#deps.options;
+    const transportNames = transports.map(({ name }) => name);
+    const targets = seeds.map((seed) => resolveSeed(seed, transportNames));
+    this.#join.setSeeds(SEEDS_OPTION_ORIGIN, shuffled(runtime, targets));
+  }
+
+  retry({ signal }: CallOptions = NO_OPTIONS): Promise<void> {
+    return this.#join.askAllSeeds(signal);
+  }
+
+  askUnheardSeeds(): Promise<void> {
+    return this.#join.askUnheardSeeds();
+  }
+
+  /** Called when a node enters the routing table. */
+  onNodeAdded(node: EncodedContact): void {
+    this.#deps.selfLookup.onNode(node);
+    this.#join.update();
+  }
+
+  /** Called when a node leaves the routing table. */
+  onNodeGone(id: ContactId): void {
+    this.#join.onNodeGone(id);
+  }
+
+  /** Called when a peer says that it cannot dial us. The result of `start` does not depend on so early a report. */
+  onUnreached(): void {
+    if (this.wasJoined) this.reachability.onUnreached();
+  }
+
+  explain(): BootstrapReport {
+    const { runtime, expected } = this.#deps.options;
+    const isInTable = (seed: DialTarget, id: ContactId | undefined) => this.#isInTable(seed, id);
+    const clockShiftMs = wallClock(runtime) - runtime.now();
+    const { isUndiallable } = this.reachability;
+    return explain({
+      join: this.#join,
+      isUndiallable,
+      sources: this.#sources.all,
+      expected,
+      isInTable,
+      clockShiftMs,
+    });
+  }
+
+  /** Stops joining. Resolves when the seed sources have stopped, which may include announcing that we leave. */
+  close(): Promise<void> {
+    this.#join.close();
+    return this.#sources.close();
+  }
+
+  #createSources(): Sources {
+    const { options, alarms } = this.#deps;
+    return new Sources(options.sources, {
+      context: this.#sourceContext(),
+      alarms,
+      transports: options.transports.map(({ name }) => name),
+      onSeeds: (source, seeds) => this.#join.setSeeds(source, seeds),
+      onFault: (source, error) => {
+        this.#reports.onSourceFailed(source, error);
+        // After an unusable entry, the other seeds of its list are still to come.
+        if (source.fault) this.#join.update();
+      },
+    });
+  }
+
+  #createJoin(): Join {
+    const { options, alarms, routing, peers, selfLookup } = this.#deps;
+    return new Join({
+      runtime: options.runtime,
+      alarms,
+      expected: options.expected,
+      askSeed: (seed, request) => peers.askSeed(seed, request),
+      resolveName: (address) => this.#resolveName(address),
+      mayLeadElsewhere: (seed) => !this.#isOwnAddress(seed),
+      isUndiallable: () => this.reachability.isUndiallable,
+      selfLookup,
+      networkSize: () => routing.networkSize,
+      hasNodes: () => routing.size > 0,
+      hasResponse: () => peers.hasResponse,
+      hasFewNodes: () => routing.size < options.k,
+      isClientOnly: () => this.#deps.self.isClientOnly,
+      isInTable: (seed, id) => this.#isInTable(seed, id),
+      idAt: (seed) => peers.idAt(seed),
+      sources: () => this.#sources,
+      onState: (state) => this.#reportState(state),
+      onSeedFailed: (seed, fault) => this.#reports.onSeedFailed(seed, fault),
+    });
+  }
+
+  async #resolveName(address: TransportInfo): Promise<readonly TransportInfo[] | undefined> {
+    try {
+      return await this.#deps.options.transports
+        .find(({ name }) => name === address.type)
+        ?.resolveName?.(address);
+    } catch {
+      // The dial of the name reports the error.
+      return undefined;
+    }
+  }
+
+  #isOwnAddress(seed: DialTarget): boolean {
+    return this.#deps.self.isAt(addressesOf(seed));
+  }
+
+  #reportState(state: JoinState): void {
+    const { reports, routing } = this.#deps;
+    // In a smaller group, the polls of the seeds show whether we can be dialled.
+    if (state === 'joined' && routing.size >= ENOUGH_NODES) this.reachability.askNeighbourLater();
+    this.#reports.onState(state);
+    reports.state(state);
+  }
+
+  /** Whether the node has a seed's address, or is the peer that we reached by dialling a seed. */
+  #isSeedNode(node: EncodedContact): boolean {
+    const { seeds } = this.#join;
+    if (addressesOf(node).some((address) => seeds.has(addressKey(address)))) return true;
+    return seeds.askable.some(({ target }) => this.#deps.peers.idAt(target) === node.id);
+  }
+
+  /** What the seed sources get to know about this node. */
+  #sourceContext(): SourceContext {
+    const { options, self } = this.#deps;
+    const { runtime, group, secrets, transports } = options;
+    return {
+      runtime,
+      group,
+      transport: transports[0]?.name as string,
+      contact: () => self.contact.contact,
+      // Authenticates the bytes with the group's secret, if there is one.
+      seal: (bytes) => secrets.prover()?.(joinBytes([SEAL_PREFIX, bytes])),
+    };
+  }
+
+  /** Whether the routing table has the seed's node. Searches by address if the seed's id is not known yet. */
+  #isInTable(seed: DialTarget, id: ContactId | undefined): boolean {
+    const { routing } = this.#deps;
+    if (id !== undefined) return routing.get(id) !== undefined;
+    const seedAddresses = new Set(addressesOf(seed).map(addressKey));
+    for (const contact of routing.contacts())
+      if (addressesOf(contact).some((address) => seedAddresses.has(addressKey(address)))) return true;
+    return false;
+  }
+}

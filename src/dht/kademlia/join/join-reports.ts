@@ -1,0 +1,142 @@
+// Tells the operator why a node has not joined, and which of its seeds and sources fail.
+//
+// Seeds are down in every deploy, and while a group starts together. So a seed that is merely down is worth a warning only
+// if it stays down, or if the node has nobody else and was not told to expect that.
+
+import { DisgoverError, detailOf, type FaultCode } from '../../../base/errors.js';
+import { addressesOf, placeTextOf } from '../../../base/wire/addresses.js';
+import type { JoinState } from '../../join-report.js';
+import { times } from '../../times.js';
+import type { KademliaDeps } from '../deps.js';
+import { hintForSeedError, REJECTED_HINT, UNDIALLABLE_HINT } from './explain.js';
+import type { Join } from './join.js';
+import type { Reachability } from './reachability.js';
+import { isListed, type KnownSeed } from './seed-list.js';
+import type { SourceWatch } from './source-watch.js';
+
+export type JoinReportsDeps = Pick<KademliaDeps, 'options' | 'self' | 'reports' | 'routing'>;
+
+const SEED_DOWN_MS = 60_000;
+const DOWN_CODES: ReadonlySet<FaultCode> = new Set([
+  ...(['DIAL_FAILED', 'TIMEOUT', 'HANDSHAKE_TIMEOUT'] as const),
+  ...(['LINK_LOST', 'IDLE', 'ID_MISMATCH'] as const),
+]);
+/** Time for a cluster to admit a new node, for peers to redial a paused one, or to ask a seed without its id. */
+const SETTLE_MS = 3_000;
+/** When a whole group stops, its last node is isolated for a moment. */
+const LAST_NODE_MS = 10_000;
+
+export class JoinReports {
+  readonly #deps: JoinReportsDeps;
+  readonly #join: Join;
+  readonly #reachability: Reachability;
+
+  constructor(deps: JoinReportsDeps, join: Join, reachability: Reachability) {
+    this.#deps = deps;
+    this.#join = join;
+    this.#reachability = reachability;
+  }
+
+  onSeedFailed(seed: KnownSeed, error: DisgoverError): void {
+    const { options, reports, routing } = this.#deps;
+    const addresses = addressesOf(seed.target);
+    const title = 'seed failed';
+    const hint = hintForSeedError(error);
+    const fields = { seed: addresses, code: error.code, detail: error.message, ...(hint && { hint }) };
+    // These are normal for a list of seeds that all nodes share, and until a control plane admits the node.
+    if (error.fault === 'SELF_CONNECT' || error.fault === 'GUEST') return options.logger.debug(fields, title);
+    const mayBeDown = routing.size > 0 || this.#join.wasJoined || this.#startsWithOthers;
+    const address = placeTextOf({ addresses });
+    const isDown = DOWN_CODES.has(error.fault);
+    const retryMs = seed.hasOtherId ? SETTLE_MS : 0;
+    // A node that has joined may never ask a spare seed again, and so would not see it recover.
+    const isNeeded = () => this.#isNotJoined() || this.#join.seeds.all.includes(seed);
+    const isLogged = reports.raise({
+      name: 'seedFailing',
+      key: isDown ? address : `${address} ${error.code}`,
+      warning: new DisgoverError(error.fault, `the seed ${address} fails: ${detailOf(error)}`),
+      title,
+      fields,
+      afterMs: mayBeDown && isDown ? SEED_DOWN_MS : retryMs,
+      lasts: () =>
+        seed.fault !== undefined && !seed.isFaultStale && !seed.isSelf && isListed(seed) && isNeeded(),
+    });
+    if (!isLogged && seed.failures === 1) options.logger.info(fields, title);
+  }
+
+  onSourceFailed(source: SourceWatch, error: DisgoverError): void {
+    this.#deps.reports.raise({
+      name: 'sourceFailing',
+      key: `${source.name} ${error.message}`,
+      warning: new DisgoverError(error.fault, `the source ${source.name} fails: ${detailOf(error)}`),
+      title: 'source failed',
+      fields: { source: source.name, code: error.code, detail: error.message },
+      lasts: () => source.fault !== undefined || source.updateFaults.length > 0,
+    });
+  }
+
+  onState(state: JoinState): void {
+    const { options, reports } = this.#deps;
+    const { wasJoined, seeds } = this.#join;
+    const needsPeers = options.expected !== 1;
+    const hasFailedSeed = seeds.askable.some(({ fault }) => fault !== undefined);
+    if (state !== 'alone' && state !== 'isolated') return;
+    if (this.#reachability.isUndiallable) {
+      const warning = new DisgoverError('DIAL_FAILED', UNDIALLABLE_HINT);
+      const lasts = () => this.#reachability.isUndiallable;
+      const fields = { address: placeTextOf(this.#deps.self.contact) };
+      reports.raise({ name: 'undiallable', warning, fields, afterMs: SETTLE_MS, lasts, isLoud: true });
+    } else if (!wasJoined && (state === 'isolated' || hasFailedSeed)) this.#onJoinFailed(hasFailedSeed);
+    else if (needsPeers) this.#onLackingPeers(state);
+  }
+
+  get #startsWithOthers(): boolean {
+    return (this.#deps.options.expected ?? 1) > 1 && this.#join.rejection === undefined;
+  }
+
+  /** How long a new node may be without peers before that is worth a warning. */
+  get #startMs(): number {
+    return this.#startsWithOthers ? times.silentNodeMs : 0;
+  }
+
+  readonly #isNotJoined = () => this.#join.state !== 'joined';
+
+  #onJoinFailed(hasFailedSeed: boolean): void {
+    const { options, reports } = this.#deps;
+    const { rejection, lastFault } = this.#join;
+    const cause = rejection ?? lastFault;
+    const reason = hasFailedSeed
+      ? `no seed lets this node in, last: ${cause?.message}`
+      : 'no source names another node';
+    const isHeldBack = rejection !== undefined && options.expected === 1;
+    const detail = isHeldBack
+      ? `${REJECTED_HINT}: ${rejection.message}`
+      : `${reason}; other nodes cannot find its registrations. See node.bootstrap.explain()`;
+    const awaitsAdmission = cause?.fault === 'NOT_ADMITTED' || cause?.fault === 'GUEST';
+    reports.raise({
+      name: 'isolated',
+      key: isHeldBack ? 'rejected' : 'new',
+      warning: new DisgoverError('NO_NODES', detail),
+      ...(!isHeldBack && { title: 'no node is reachable', fields: { state: 'isolated' } }),
+      afterMs: awaitsAdmission ? SETTLE_MS : this.#startMs,
+      lasts: isHeldBack ? () => this.#join.rejection !== undefined : this.#isNotJoined,
+      isLoud: true,
+    });
+  }
+
+  #onLackingPeers(state: JoinState): void {
+    const { options, reports } = this.#deps;
+    const title = state === 'alone' ? 'alone: a group of its own' : 'no node is reachable';
+    // The first node of a group needs no seeds, so this may be a mistake, but is no trouble.
+    if (!this.#join.wasJoined) return options.logger.warn({ state }, title);
+    const detail = 'all peers have stopped, or this node is cut off from them: check them and the network';
+    reports.raise({
+      name: 'isolated',
+      warning: new DisgoverError('NO_NODES', detail),
+      title,
+      fields: { state },
+      afterMs: LAST_NODE_MS,
+      lasts: this.#isNotJoined,
+    });
+  }
+}

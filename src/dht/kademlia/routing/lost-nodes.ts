@@ -1,0 +1,132 @@
+// The nodes that have left the routing table without a goodbye. They may be behind a partition, so they are
+// probed until they answer again.
+
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import type { Alarm } from '../../../base/runtime/alarms.js';
+import { LatestMap } from '../../../base/runtime/latest-map.js';
+import { jittered } from '../../../base/runtime/random.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { RoutingDeps } from './deps.js';
+
+export interface LostNodesDeps extends Pick<RoutingDeps, 'runtime' | 'alarms'> {
+  /** Whether this node is one of the few that should probe the lost node. */
+  readonly shouldProbe: (contact: EncodedContact, wasLostRecently: boolean) => boolean;
+  readonly probe: (contact: EncodedContact) => void;
+  readonly onNodeReturned: (contact: EncodedContact) => void;
+}
+
+/** The time between two rounds of probes. 7.5 rounds a minute stay within limits.dialsPerAddressPerMinute. */
+const ROUND_MS = 8_000;
+const ROUND_JITTER = 0.2;
+/** A node is probed more often for this long after it stopped responding. */
+const RECENT_LOSS_MS = 180_000;
+/** The most probes in one round, for recently lost nodes and for older ones. */
+const PROBES_PER_ROUND = { recent: 3, older: 1 };
+
+interface LostNode {
+  readonly contact: EncodedContact;
+  readonly lostAt: number;
+  probeCount: number;
+}
+
+export class LostNodes {
+  readonly #deps: LostNodesDeps;
+  readonly #nodes = new LatestMap<ContactId, LostNode>(limits.lostNodes);
+  readonly #returnedAt = new LatestMap<ContactId, number>(limits.lostNodes);
+  /** Crashed nodes whose addresses have new owners. They are not probed. */
+  readonly #replaced = new LatestMap<ContactId, Omit<LostNode, 'probeCount'>>(limits.lostNodes);
+  #alarm: Alarm | undefined;
+  #hasProbedAllThisRound = false;
+
+  constructor(deps: LostNodesDeps) {
+    this.#deps = deps;
+  }
+
+  get size(): number {
+    return this.#nodes.size;
+  }
+
+  has({ id }: EncodedContact): boolean {
+    return this.#nodes.has(id);
+  }
+
+  contacts(): EncodedContact[] {
+    return Array.from(this.#nodes.values(), ({ contact }) => contact);
+  }
+
+  contactsLostSince(time: number): EncodedContact[] {
+    const nodes = [...this.#nodes.values(), ...this.#replaced.values()];
+    return nodes.flatMap(({ contact, lostAt }) => (lostAt >= time ? contact : []));
+  }
+
+  /** The nodes that were lost, and have responded again at or after `time`. */
+  idsReturnedSince(time: number): ContactId[] {
+    return [...this.#returnedAt].flatMap(([id, at]) => (at >= time ? id : []));
+  }
+
+  add(contact: EncodedContact): void {
+    this.#nodes.set(contact.id, { contact, lostAt: this.#deps.runtime.now(), probeCount: 0 });
+    this.#alarm ??= this.#scheduleRound();
+  }
+
+  /** Stops probing a node whose address has a new owner. Unless it had said goodbye, it has crashed. */
+  onReplaced(contact: EncodedContact, isInTable: boolean): void {
+    const lostAt = isInTable ? this.#deps.runtime.now() : this.#nodes.get(contact.id)?.lostAt;
+    if (lostAt !== undefined) this.#replaced.set(contact.id, { contact, lostAt });
+    this.forget(contact);
+  }
+
+  /** Forgets a node that is not expected to return. */
+  forget({ id }: EncodedContact): void {
+    this.#nodes.delete(id);
+  }
+
+  /** Called when any node has responded. Does nothing unless the node had been lost. */
+  recordResponse(node: EncodedContact): void {
+    if (!this.#nodes.delete(node.id)) return;
+    this.#returnedAt.set(node.id, this.#deps.runtime.now());
+    this.#deps.onNodeReturned(node);
+    if (this.#hasProbedAllThisRound) return;
+    this.#hasProbedAllThisRound = true;
+    // One node is back, so a partition has probably healed. We probe all the others now, at most once per round.
+    for (const { contact } of this.#newestFirst()) this.#deps.probe(contact);
+  }
+
+  close(): void {
+    this.#alarm?.cancel();
+  }
+
+  #scheduleRound(): Alarm {
+    const { runtime, alarms } = this.#deps;
+    return alarms.after(jittered(runtime, ROUND_MS, ROUND_JITTER), () => {
+      this.#runRound();
+      this.#hasProbedAllThisRound = false;
+      this.#alarm = this.size > 0 ? this.#scheduleRound() : undefined;
+    });
+  }
+
+  /** Probes a few of the lost nodes, and gives up on those that have been lost for too long. */
+  #runRound(): void {
+    const { runtime, shouldProbe, probe } = this.#deps;
+    const probesLeft = { ...PROBES_PER_ROUND };
+    const leastProbedFirst = this.#newestFirst().sort((a, b) => a.probeCount - b.probeCount);
+    for (const node of leastProbedFirst) {
+      const lostForMs = runtime.now() - node.lostAt;
+      if (lostForMs > limits.lostMs) {
+        this.forget(node.contact);
+        continue;
+      }
+      const wasLostRecently = lostForMs < RECENT_LOSS_MS;
+      const ageGroup = wasLostRecently ? 'recent' : 'older';
+      if (probesLeft[ageGroup] === 0 || !shouldProbe(node.contact, wasLostRecently)) continue;
+      probesLeft[ageGroup]--;
+      node.probeCount++;
+      probe(node.contact);
+    }
+  }
+
+  #newestFirst(): LostNode[] {
+    return [...this.#nodes.values()].reverse();
+  }
+}

@@ -1,0 +1,147 @@
+import { expect } from 'chai';
+import { DisgoverError } from '../../../../src/base/errors.js';
+import { answerAbout, hostedAt, union } from '../../../support/asked-hosts.js';
+import { encodedNodeOf } from '../../../support/contacts.js';
+import { expectCode } from '../../../support/expect-code.js';
+import { Finding } from '../../../support/finding.js';
+
+const thing = hostedAt('host', { clock: 1 });
+
+/** All three holders have `thing`. */
+function held(facts: Finding['facts'], finding = new Finding({ start: [1, 2, 3] })): Finding {
+  for (const distance of [1, 2, 3]) finding.holds.set(distance, thing.contact);
+  finding.facts = facts;
+  return finding;
+}
+
+/** Holders of an earlier release, in a group whose arbiter is known never to merge. */
+function released(): Finding {
+  const finding = held(undefined);
+  Object.assign(finding.hosts.arbitration, { mayMerge: () => false });
+  return finding;
+}
+
+describe('Search', () => {
+  it('asks the host only if the copy of the holder is older than wanted', async () => {
+    for (const [maxAgeMs, asked] of [
+      [20_000, []],
+      [19_999, ['host']],
+    ] as const) {
+      const finding = held({ ageMs: 20_000 });
+      finding.hosts.answers.set('host', answerAbout(thing));
+      expect(await finding.find({ maxAgeMs })).to.deep.equal(thing.contact);
+      expect([...new Set(finding.hosts.asked)]).to.deep.equal(asked);
+    }
+  });
+
+  it('passes the age on to the cache', async () => {
+    const finding = held({ ageMs: 20_000 });
+    await finding.find();
+    finding.holds.clear();
+    await finding.runtime.advance(9_000);
+    expect(await finding.find()).to.deep.equal(thing.contact);
+    await finding.runtime.advance(1_001);
+    expect(await finding.find()).to.equal(undefined);
+  });
+
+  it("returns a silent host's contact, but not if only living hosts are wanted", async () => {
+    const finding = held({ ageMs: 60_000, silence: 'all' });
+    expect(await finding.find()).to.deep.equal(thing.contact);
+    expect([await finding.find({ alive: true }), finding.hosts.asked]).to.deep.equal([undefined, []]);
+  });
+
+  it('answers from its own replica only while it is a holder', async () => {
+    for (const isTooFar of [false, true]) {
+      const finding = Object.assign(new Finding({ start: [1] }), { isTooFar });
+      finding.contacts.replicas.storeAnnounced(thing, { from: encodedNodeOf('host'), isAddressProved: true });
+      finding.holds.set(1, hostedAt('other', { clock: 2 }).contact);
+      expect(await finding.find()).to.include({ clock: isTooFar ? 2 : 1 });
+    }
+  });
+
+  it('tells the losing host when holders disagree', async () => {
+    const finding = held({});
+    finding.holds.set(2, hostedAt('other', { clock: 2 }).contact);
+    expect(await finding.find({ agree: 2 })).to.include({ clock: 2 });
+    expect(finding.told.map(({ contact }) => contact.contact)).to.deep.equal([thing.contact]);
+  });
+
+  context('when the holders are of an earlier release', () => {
+    it('returns what the host says', async () => {
+      for (const contact of [thing, hostedAt('host', { clock: 0 }), undefined]) {
+        const finding = released();
+        finding.hosts.answers.set('host', { ...(contact && { contact }) });
+        expect(await finding.find()).to.deep.equal(contact?.contact);
+      }
+    });
+
+    it('asks no host if any age will do, or if the holder is the host', async () => {
+      const [trusting, atHost] = [released(), released()];
+      expect(await trusting.find({ maxAgeMs: Infinity })).to.deep.equal(thing.contact);
+      atHost.holds.clear();
+      atHost.holds.set(1, hostedAt('at-1').contact);
+      expect(await atHost.find()).to.deep.equal(hostedAt('at-1').contact);
+      expect([trusting.hosts.asked, atHost.hosts.asked]).to.deep.equal([[], []]);
+    });
+
+    it("returns a silent host's contact only if half of them hold it", async () => {
+      expect(await released().find()).to.deep.equal(thing.contact);
+      const finding = released();
+      for (const distance of [2, 3]) finding.holds.delete(distance);
+      expect(await finding.find()).to.equal(undefined);
+    });
+
+    it('keeps the members of their merge, although its host has only a part', async () => {
+      const finding = held(undefined, new Finding({ start: [1, 2, 3] }, union));
+      for (const distance of [1, 2, 3])
+        finding.holds.set(distance, hostedAt('a', { data: ['a', 'b'] }).contact);
+      finding.hosts.answers.set('a', { contact: hostedAt('a', { data: ['a'] }) });
+      expect((await finding.find())?.data).to.deep.equal(['a', 'b']);
+    });
+  });
+
+  context('when no node has the id', () => {
+    it('misses if most of the closest nodes deny it', async () => {
+      const finding = new Finding({ start: [1, 2, 3] });
+      finding.dead.add(1);
+      expect(await finding.find()).to.equal(undefined);
+    });
+
+    it('rejects, and caches no miss, if most of them are silent', async () => {
+      const finding = new Finding({ start: [1, 2, 3] });
+      finding.dead.add(1).add(2);
+      await expectCode(finding.find(), 'ERR_LOOKUP_TIMEOUT');
+      expect(finding.contacts.cache.notFoundCount).to.equal(0);
+    });
+
+    it('counts the silent nodes that lookups skip for 30 seconds, but not those that refuse', async () => {
+      const after = (code: 'TIMEOUT' | 'DIAL_FAILED') => {
+        const finding = new Finding({ start: [3] });
+        for (const node of finding.network.all(1, 2))
+          finding.liveness.recordFailure(
+            node,
+            new DisgoverError(code, 'x', { cause: { code: 'ECONNREFUSED' } }),
+            true,
+          );
+        return finding;
+      };
+      expect(await after('DIAL_FAILED').find()).to.equal(undefined);
+      const finding = after('TIMEOUT');
+      await expectCode(finding.find(), 'ERR_LOOKUP_TIMEOUT');
+      await finding.runtime.advance(30_000);
+      expect(await finding.find()).to.equal(undefined);
+    });
+
+    it('rejects if the only bridge does not answer', async () => {
+      const finding = new Finding({ start: [1] });
+      finding.knowsOutOfReach.add(1);
+      finding.lostFor.add(1);
+      await expectCode(finding.find(), 'ERR_LOOKUP_TIMEOUT');
+    });
+
+    it('misses when it is alone only if it expects no other node', async () => {
+      expect(await new Finding({ start: [], expected: 1 }).find()).to.equal(undefined);
+      await expectCode(new Finding({ start: [] }).find(), 'ERR_NO_NODES');
+    });
+  });
+});
