@@ -1,94 +1,46 @@
-// Answers FIND-NODE. Stores the announced and withdrawn contacts, then replies with the exact contact and the
-// closest nodes. A question to the contact's host, or a lookup on behalf of the peer, delays the reply.
+// Answers FIND-NODE, to which each floor adds its parts. Stores the announced and withdrawn contacts, runs the handler of
+// what the request asks for, and responds with its outcome and the closest nodes.
 
 import { Refusal } from '../../base/errors.js';
-import { type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
-import { type Key, keyOf } from '../../base/id/key.js';
-import { prefixOf } from '../../base/id/prefix.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Share, Unsure } from '../../base/wire/messages.js';
-import {
-  type Exact,
-  type FindNode,
-  type Freshness,
-  type HandedOver,
-  isAnnouncing,
-  type Nodes,
-  type Reserve,
-  type Vote,
-} from '../../base/wire/messages.js';
-import { type Reach, reachOf } from '../../base/wire/reach.js';
+import { type FindNode, isAnnouncing, type Nodes } from '../../base/wire/messages.js';
+import { reachOf } from '../../base/wire/reach.js';
 import type { Session } from '../../net/session/session.js';
+import type { HeldContacts } from '../entities/contacts/held-contacts.js';
 import { type AbridgeDeps, abridgeSets } from '../entities/holder/abridge-sets.js';
+import { onFind, onHandoff, onOther, onShare, onWithdrawAll } from '../entities/holder/handlers.js';
+import type { Handoff } from '../entities/holder/handoff.js';
+import type { Holder } from '../entities/holder/holder.js';
+import type { Handler, Later, Outcome, Value } from '../entities/holder/outcome.js';
 import { type TakeDeps, type Taken, takeAnnounced } from '../entities/holder/take-announced.js';
+import { onBallot, onResume, type VoterHandlerDeps } from '../features/claim/handlers.js';
+import type { Reservations } from '../features/claim/reservations.js';
+import type { TakeoverVotes } from '../features/claim/takeover-votes.js';
+import { type BridgeHandlerDeps, onFindForPeer } from '../features/relay-service/handlers.js';
+import { onWatch, type WatchHandlerDeps } from '../features/watch/handlers.js';
+import { type ClosestNodesDeps, closestNodesFor } from '../kademlia/find-node.js';
+import type { Peers } from '../kademlia/join/peers.js';
+import type { Routing } from '../kademlia/routing/routing.js';
 
-type Value = Exact | undefined;
-type Prepared = Unsure | undefined | Promise<Unsure | undefined>;
-
-/** The parts of the node that answer. Their classes in `src/dht` document the methods. */
-export interface FindNodeDeps extends TakeDeps, AbridgeDeps {
-  readonly options: { readonly k: number; readonly replicas: number; readonly runtime: { now(): number } };
-  readonly holder: TakeDeps['holder'] & {
-    contactToServe(id: ContactId, freshness?: Freshness, unsure?: Unsure): Value | Promise<Value>;
-    isTakenOver(contact: EncodedContact, asker: Session, request: FindNode): boolean;
-    withdrawAll(asker: Session): boolean;
-    hasDialBackFailed(asker: Session): boolean;
-    isDialingBack(asker: Session): boolean;
-  };
-  readonly routing: {
-    closest(target: Key, count: number, reach: Reach): readonly EncodedContact[];
-    isTooFarToHold(target: Key, reach: Reach): boolean;
-    isAmongClosest(target: Key, count: number): boolean;
-    hasNodeOutside(reach: Reach): boolean;
-  };
-  readonly peers: TakeDeps['peers'] & {
-    latestProcessOf(node: EncodedContact): EncodedContact;
-    isUnreachedJoiner(request: FindNode, asker: Session): boolean;
-  };
-  readonly contacts: { readonly held: { isDeclined(contact: EncodedContact): boolean } };
-  readonly relayService: {
-    readonly finds: {
-      run(id: ContactId, asker: Session, freshness: Freshness): Promise<Value | Refusal> | Refusal;
+export type FindNodeDeps = ClosestNodesDeps &
+  TakeDeps &
+  AbridgeDeps &
+  WatchHandlerDeps &
+  VoterHandlerDeps &
+  BridgeHandlerDeps & {
+    readonly routing: Pick<Routing, 'hasNodeOutside'>;
+    readonly peers: Pick<Peers, 'isUnreachedJoiner'>;
+    readonly contacts: { readonly held: Pick<HeldContacts, 'isDeclined'> };
+    readonly holder: Pick<Holder, 'isTakenOver' | 'hasDialBackFailed' | 'isDialingBack'>;
+    readonly handoff: Pick<Handoff, 'settledNodesNear'> & {
+      readonly reconciler: Pick<Handoff['reconciler'], 'onNodeJoined'>;
     };
+    readonly reservations: Pick<Reservations, 'vote'>;
+    readonly takeoverVotes: Pick<TakeoverVotes, 'onNodeJoining'>;
   };
-  readonly reservations: { vote(reserve: Reserve, claimant: Session): Vote };
-  readonly takeoverVotes: {
-    onNodeJoining(node: EncodedContact): void;
-    onResuming(host: Session): number | undefined;
-  };
-  readonly watchers: { add(id: ContactId, watcher: EncodedContact, answer: Value | Promise<Value>): number };
-  readonly handoff: {
-    readonly whyUnsure: Unsure | undefined;
-    fetchAhead(ids: readonly ContactId[], waitMs: number): Prepared;
-    awaitPendingCopies(id: ContactId, waitMs: number): Prepared;
-    settledNodesNear(newcomer: EncodedContact, reach: Reach): readonly EncodedContact[];
-    readonly reconciler: { onNodeJoined(node: EncodedContact): void };
-    readonly shareSender: {
-      handleRequest(share: Share, asker: Session, waitMs: number): boolean | Promise<boolean>;
-    };
-    readonly receiver: {
-      enqueue(contacts: readonly HandedOver[], isFromLeaver: boolean, from?: EncodedContact): boolean;
-    };
-  };
-}
 
-type Answer = Nodes | Refusal | Promise<Nodes | Refusal>;
-
-/** Nodes of earlier releases say nothing, and count a slower holder as failed. */
-const RELEASED: Freshness = { maxAgeMs: limits.cacheMs, waitMs: 250, alive: false };
-
-/** A request for votes has no extra time, so a joining node fetches its ids only for this long. */
-const VOTE_WAIT_MS = limits.requestFloorMs / 2;
-
-/** The fields of an answer that depend on what the request asks for. */
-interface Outcome extends Pick<Nodes, 'deferred' | 'hasMore' | 'withdrewAll' | 'subscription' | 'waited'> {
-  readonly unsure?: Unsure | undefined;
-  readonly untouchedMs?: number | undefined;
-  readonly value?: Value;
-}
-
-type Later<Result> = Result | Promise<Result>;
+type Answer = Later<Nodes | Refusal>;
 
 export function answerFindNode(request: FindNode, session: Session, deps: FindNodeDeps): Answer {
   const taken = takeAnnounced(request, session, deps);
@@ -108,10 +60,8 @@ function answerWith(before: Taken, request: FindNode, session: Session, deps: Fi
   return outcome.then((later) => nodes(later instanceof Refusal ? later : { ...later, waited: true }));
 }
 
-type Handler = (request: FindNode, session: Session, deps: FindNodeDeps) => Later<Outcome | Refusal>;
-
 /** Honest nodes ask for one thing in a request. Announces and withdrawals were stored before, and need no handler. */
-function handlerOf(request: FindNode, { isGuest, peer }: Session): Handler {
+function handlerOf(request: FindNode, { isGuest, peer }: Session): Handler<FindNodeDeps> {
   if (request.closing?.withdrawsAll) return onWithdrawAll;
   if (request.handedOver !== undefined) return onHandoff;
   if (request.share !== undefined && !isGuest && peer?.addresses.length !== 0) return onShare;
@@ -119,82 +69,8 @@ function handlerOf(request: FindNode, { isGuest, peer }: Session): Handler {
   if (request.resumes) return onResume;
   if (!('id' in request.target)) return onOther;
   if (request.onBehalf) return onFindForPeer;
-  return isAnnouncing(request) ? onOther : onFind;
-}
-
-const idOfTarget = ({ target }: FindNode) => ('id' in target ? contactIdOfBytes(target.id) : undefined);
-
-/** The outcome of a request that is no find. Its target gets the copy as it is. */
-function plainOutcome(request: FindNode, { handoff, holder }: FindNodeDeps): Outcome {
-  const id = idOfTarget(request);
-  return { unsure: handoff.whyUnsure, value: id && (holder.contactToServe(id) as Value) };
-}
-
-const onOther: Handler = (request, _session, deps) => plainOutcome(request, deps);
-
-const onWithdrawAll: Handler = (request, session, deps) => ({
-  withdrewAll: deps.holder.withdrawAll(session),
-  ...plainOutcome(request, deps),
-});
-
-const onHandoff: Handler = (request, { peer }, deps) => {
-  const hasRoom = deps.handoff.receiver.enqueue(
-    request.handedOver ?? [],
-    request.closing !== undefined,
-    peer,
-  );
-  return { ...plainOutcome(request, deps), deferred: !hasRoom && request.announced.length === 0 };
-};
-
-const onShare: Handler = (request, session, deps) => {
-  const outcome = plainOutcome(request, deps);
-  const waitMs = Math.min(request.freshness?.waitMs ?? 0, limits.requestCeilingMs);
-  const transfer = deps.handoff.shareSender.handleRequest(request.share as Share, session, waitMs);
-  return then(transfer, (hasMore) => ({ ...outcome, hasMore }));
-};
-
-/** The votes themselves are cast with the response, after a joining node has fetched the ids. */
-const onBallot: Handler = ({ reserved = [] }, _session, { handoff }) => {
-  const ids = reserved.map(({ id }) => id);
-  return then(handoff.fetchAhead(ids, VOTE_WAIT_MS), (unsure) => ({ unsure }));
-};
-
-const onResume: Handler = (_request, session, { handoff, takeoverVotes }) => ({
-  unsure: handoff.whyUnsure,
-  untouchedMs: takeoverVotes.onResuming(session),
-});
-
-const onFindForPeer: Handler = (request, session, { relayService }) => {
-  const found = relayService.finds.run(
-    idOfTarget(request) as ContactId,
-    session,
-    request.freshness ?? RELEASED,
-  );
-  return then(found, (value) => (value instanceof Refusal ? value : { value }));
-};
-
-const onFind: Handler = (request, { peer }, { handoff, holder, watchers, options: { runtime } }) => {
-  const { freshness = RELEASED, watch } = request;
-  const id = idOfTarget(request) as ContactId;
-  const waitMs = Math.min(freshness.waitMs, limits.requestCeilingMs);
-  const prepared = waitMs > 0 ? handoff.awaitPendingCopies(id, waitMs) : handoff.whyUnsure;
-  const until = prepared instanceof Promise ? runtime.now() + waitMs : undefined;
-  return then(prepared, (unsure) => {
-    const left =
-      until === undefined
-        ? freshness
-        : { ...freshness, waitMs: Math.max(0, Math.floor(until - runtime.now())) };
-    // The first releases would take an unconfirmed copy for a result.
-    const told = freshness === RELEASED && unsure === 'unconfirmed' ? undefined : unsure;
-    const found = holder.contactToServe(id, watch ? { ...left, isWatched: true } : left, told);
-    const subscription = watch && { subscription: watchers.add(id, peer as EncodedContact, found) };
-    return then(found, (value) => ({ unsure, value, ...subscription }));
-  });
-};
-
-/** Like the method of a promise, but at once if the value is there. */
-function then<Given, Result>(given: Later<Given>, next: (value: Given) => Later<Result>): Later<Result> {
-  return given instanceof Promise ? given.then(next) : next(given);
+  if (isAnnouncing(request)) return onOther;
+  return request.watch ? onWatch : onFind;
 }
 
 function nodesOf(
@@ -244,33 +120,17 @@ function nodesOf(
 }
 
 function nodesToName(
-  { target, exactWillDo, share, known, isJoining, reserved }: FindNode,
+  request: FindNode,
   session: Session,
-  { options, routing, handoff, peers }: FindNodeDeps,
+  deps: FindNodeDeps,
   exact: Value,
 ): readonly EncodedContact[] {
   // A claimant reads only the votes.
-  if (reserved !== undefined) return [];
+  if (request.reserved !== undefined) return [];
   const asker = session.peer as EncodedContact;
-  const key = 'id' in target ? keyOf(target.id) : target.key;
-  const reach = reachOf(session);
-  const isOther = ({ id }: EncodedContact) => id !== asker.id;
-  if (share?.wantsSettled) return handoff.settledNodesNear(asker, reach).filter(isOther);
-  if (known !== undefined) {
-    const count = Math.min(Math.max(known.length, options.replicas), options.k);
-    const closest = routing.closest(key, count + 1, reach).filter(isOther);
-    // This node is one of the closest itself, unless all of those are closer.
-    const others = routing.isAmongClosest(key, count) ? count - 1 : count;
-    return closest.slice(0, others).filter((node) => !known.includes(prefixOf(node.key)));
-  }
-  // Unless we are among the k closest, always name nodes so that the lookup continues.
-  const willDo =
-    exactWillDo &&
-    secondsOf(exact) > 0 &&
-    exact?.facts.silence !== 'all' &&
-    !routing.isTooFarToHold(key, reach);
-  const closest = willDo ? [] : routing.closest(key, options.k + 1, reach).filter(isOther);
-  return isJoining ? closest.map((node) => peers.latestProcessOf(node)) : closest;
+  if (request.share?.wantsSettled)
+    return deps.handoff.settledNodesNear(asker, reachOf(session)).filter(({ id }) => id !== asker.id);
+  return closestNodesFor(request, session, deps, secondsOf(exact) > 0 && exact?.facts.silence !== 'all');
 }
 
 function secondsOf(exact: Value): number {

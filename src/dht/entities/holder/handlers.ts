@@ -1,0 +1,72 @@
+// A holder's handlers of FIND-NODE: for finds, and for the replicas that move between holders.
+
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import type { FindNode, Share } from '../../../base/wire/messages.js';
+import type { Session } from '../../../net/session/session.js';
+import type { Handoff } from './handoff.js';
+import type { Holder } from './holder.js';
+import { type Handler, idOfTarget, type Later, type Outcome, RELEASED, then, type Value } from './outcome.js';
+
+export interface HolderHandlerDeps {
+  readonly options: { readonly runtime: { now(): number } };
+  readonly holder: Pick<Holder, 'contactToServe' | 'withdrawAll'>;
+  readonly handoff: Pick<Handoff, 'whyUnsure' | 'awaitPendingCopies'> & {
+    readonly shareSender: Pick<Handoff['shareSender'], 'handleRequest'>;
+    readonly receiver: Pick<Handoff['receiver'], 'enqueue'>;
+  };
+}
+
+/** @param subscribe For a watch. It gets the value before the host has confirmed it, so that no change is missed. */
+export function onFind(
+  request: FindNode,
+  _session: Session,
+  { handoff, holder, options: { runtime } }: HolderHandlerDeps,
+  subscribe?: (id: ContactId, value: Later<Value>) => number,
+): Later<Outcome> {
+  const { freshness = RELEASED } = request;
+  const id = idOfTarget(request) as ContactId;
+  const waitMs = Math.min(freshness.waitMs, limits.requestCeilingMs);
+  const prepared = waitMs > 0 ? handoff.awaitPendingCopies(id, waitMs) : handoff.whyUnsure;
+  const until = prepared instanceof Promise ? runtime.now() + waitMs : undefined;
+  return then(prepared, (unsure) => {
+    const left =
+      until === undefined
+        ? freshness
+        : { ...freshness, waitMs: Math.max(0, Math.floor(until - runtime.now())) };
+    // The first releases would take an unconfirmed copy for a result.
+    const told = freshness === RELEASED && unsure === 'unconfirmed' ? undefined : unsure;
+    const found = holder.contactToServe(id, subscribe ? { ...left, isWatched: true } : left, told);
+    const subscription = subscribe && { subscription: subscribe(id, found) };
+    return then(found, (value) => ({ unsure, value, ...subscription }));
+  });
+}
+
+/** The outcome of a request that is no find. Its target gets the copy as it is. */
+function plainOutcome(request: FindNode, { handoff, holder }: HolderHandlerDeps): Outcome {
+  const id = idOfTarget(request);
+  return { unsure: handoff.whyUnsure, value: id && (holder.contactToServe(id) as Value) };
+}
+
+export const onOther: Handler<HolderHandlerDeps> = (request, _session, deps) => plainOutcome(request, deps);
+
+export const onWithdrawAll: Handler<HolderHandlerDeps> = (request, session, deps) => ({
+  withdrewAll: deps.holder.withdrawAll(session),
+  ...plainOutcome(request, deps),
+});
+
+export const onHandoff: Handler<HolderHandlerDeps> = (request, { peer }, deps) => {
+  const hasRoom = deps.handoff.receiver.enqueue(
+    request.handedOver ?? [],
+    request.closing !== undefined,
+    peer,
+  );
+  return { ...plainOutcome(request, deps), deferred: !hasRoom && request.announced.length === 0 };
+};
+
+export const onShare: Handler<HolderHandlerDeps> = (request, session, deps) => {
+  const outcome = plainOutcome(request, deps);
+  const waitMs = Math.min(request.freshness?.waitMs ?? 0, limits.requestCeilingMs);
+  const transfer = deps.handoff.shareSender.handleRequest(request.share as Share, session, waitMs);
+  return then(transfer, (hasMore) => ({ ...outcome, hasMore }));
+};

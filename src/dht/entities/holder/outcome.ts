@@ -1,0 +1,34 @@
+// What the handlers of FIND-NODE have in common. `requests/find-node.ts` chooses one, and turns its outcome into a response.
+
+import type { Refusal } from '../../../base/errors.js';
+import { contactIdOfBytes } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import type { Exact, FindNode, Freshness, Nodes, Unsure } from '../../../base/wire/messages.js';
+import type { Session } from '../../../net/session/session.js';
+
+export type Value = Exact | undefined;
+export type Later<Result> = Result | Promise<Result>;
+
+/** The fields of an answer that depend on what the request asks for. */
+export interface Outcome
+  extends Pick<Nodes, 'deferred' | 'hasMore' | 'withdrewAll' | 'subscription' | 'waited'> {
+  readonly unsure?: Unsure | undefined;
+  readonly untouchedMs?: number | undefined;
+  readonly value?: Value;
+}
+
+export type Handler<Deps> = (request: FindNode, session: Session, deps: Deps) => Later<Outcome | Refusal>;
+
+/** Nodes of earlier releases say nothing, and count a slower holder as failed. */
+export const RELEASED: Freshness = { maxAgeMs: limits.cacheMs, waitMs: 250, alive: false };
+
+export const idOfTarget = ({ target }: FindNode) =>
+  'id' in target ? contactIdOfBytes(target.id) : undefined;
+
+/** Like the method of a promise, but at once if the value is there. */
+export function then<Given, Result>(
+  given: Later<Given>,
+  next: (value: Given) => Later<Result>,
+): Later<Result> {
+  return given instanceof Promise ? given.then(next) : next(given);
+}

@@ -1,0 +1,19 @@
+// A bridge's handler of FIND-NODE: it runs the find for a peer that has fewer transports.
+
+import { Refusal } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { type Handler, idOfTarget, RELEASED, then } from '../../entities/holder/outcome.js';
+import type { RelayService } from './relay-service.js';
+
+export interface BridgeHandlerDeps {
+  readonly relayService: { readonly finds: Pick<RelayService['finds'], 'run'> };
+}
+
+export const onFindForPeer: Handler<BridgeHandlerDeps> = (request, session, { relayService }) => {
+  const found = relayService.finds.run(
+    idOfTarget(request) as ContactId,
+    session,
+    request.freshness ?? RELEASED,
+  );
+  return then(found, (value) => (value instanceof Refusal ? value : { value }));
+};

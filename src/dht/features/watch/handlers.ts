@@ -1,0 +1,11 @@
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { type HolderHandlerDeps, onFind } from '../../entities/holder/handlers.js';
+import type { Handler } from '../../entities/holder/outcome.js';
+import type { Watchers } from './watchers.js';
+
+export interface WatchHandlerDeps extends HolderHandlerDeps {
+  readonly watchers: Pick<Watchers, 'add'>;
+}
+
+export const onWatch: Handler<WatchHandlerDeps> = (request, session, deps) =>
+  onFind(request, session, deps, (id, value) => deps.watchers.add(id, session.peer as EncodedContact, value));
