@@ -1,5 +1,5 @@
 # Three agents on one machine: docker compose --file packaging/compose.yaml up --build
-# docs/DEPLOYMENT.md explains this file.
+# docs/agent/deployment.md explains this file.
 name: disgover
 
 x-agent: &agent

@@ -1,4 +1,4 @@
-# Three agents in Kubernetes. docs/DEPLOYMENT.md says how to make the image and the Secret `disgover`.
+# Three agents in Kubernetes. docs/agent/deployment.md says how to make the image and the Secret `disgover`.
 apiVersion: v1
 kind: Service
 metadata: { name: disgover-agents }

@@ -73,7 +73,7 @@ const reserved =
   (arrow: Arrow) =>
     isIn(arrow.to, ...to) && !isIn(arrow.from, ...places);
 
-/** The parts of a folder, from the bottom up. docs/ARCHITECTURE.md says what each holds. */
+/** The parts of a folder, from the bottom up. docs/contributing/architecture.md says what each holds. */
 const layers = {
   'src/': 'base io net dht node index plugin sources cluster client control resolve actors testing agent cli',
   'src/dht/': `times warnings contact-input seed join-report options own-node arbitration events reports
@@ -284,7 +284,8 @@ describe('ARCHITECTURE.md', () => {
     const paths = [...folders, 'test', 'tools'].flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true }).map((name) => `/${folder}/${name}`),
     );
-    const named = readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8').match(/[\w/.-]+\.ts\b/g) ?? [];
+    const named =
+      readFileSync(join(root, 'docs/contributing/architecture.md'), 'utf8').match(/[\w/.-]+\.ts\b/g) ?? [];
     expect(named).not.to.deep.equal([]);
     expect(named.filter((name) => !paths.some((path) => path.endsWith(`/${name}`)))).to.deep.equal([]);
   });

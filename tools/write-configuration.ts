@@ -1,4 +1,4 @@
-// Generates disgover.example.toml and the table in docs/AGENT.md from the agent's configuration keys.
+// Generates disgover.example.toml and the table in docs/agent/running.md from the agent's configuration keys.
 //   node --import tsx --conditions disgover-source tools/write-configuration.ts
 import { readFileSync, writeFileSync } from 'node:fs';
 import { exampleOfConfiguration, tableOfKeys } from '../src/agent/config/example.js';
@@ -6,8 +6,8 @@ import { exampleOfConfiguration, tableOfKeys } from '../src/agent/config/example
 const inRoot = (path: string) => new URL(`../${path}`, import.meta.url);
 
 writeFileSync(inRoot('disgover.example.toml'), exampleOfConfiguration());
-const manual = readFileSync(inRoot('docs/AGENT.md'), 'utf8');
+const manual = readFileSync(inRoot('docs/agent/running.md'), 'utf8');
 writeFileSync(
-  inRoot('docs/AGENT.md'),
+  inRoot('docs/agent/running.md'),
   manual.replace(/^\| key \| flag \|[\s\S]*?(?=\n$)/m, () => tableOfKeys()),
 );

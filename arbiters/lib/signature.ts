@@ -1,4 +1,4 @@
-// Signs contacts and reads their signatures (docs/PROTOCOL.md, section 14).
+// Signs contacts and reads their signatures (docs/contributing/protocol.md, section 14).
 
 import {
   base64Of,

@@ -1,4 +1,4 @@
-// A real nginx in front of the hosts, as in docs/GUIDE-ACTORS.md, but without its retries after a 503, which would hide
+// A real nginx in front of the hosts, as in docs/actors/production.md, but without its retries after a 503, which would hide
 // failures. It never sends a POST again that a host may have got.
 
 import { spawn } from 'node:child_process';

@@ -3,7 +3,7 @@
 import type { ScenarioNetwork, ScenarioNode } from '../../test/support/built/disgover.js';
 import { type Judged, Truth, type Verdict, verdicts } from './truth.js';
 
-/** docs/PROTOCOL.md: the first byte of a frame. */
+/** docs/contributing/protocol.md: the first byte of a frame. */
 const PING = 0x10;
 const FIND_NODE = 0x11;
 

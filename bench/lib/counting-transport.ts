@@ -3,7 +3,7 @@
 import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
 import type { Link, Transport } from '../../test/support/built/disgover.js';
 
-/** docs/PROTOCOL.md: the first byte of a frame. */
+/** docs/contributing/protocol.md: the first byte of a frame. */
 const FIND_NODE = 0x11;
 const PING = 0x10;
 const PONG = 0x90;

@@ -1,4 +1,4 @@
-// A production host: `node --import tsx main.ts`. "A production setup" in docs/OPERATIONS.md explains its settings.
+// A production host: `node --import tsx main.ts`. "A production setup" in docs/actors/production.md explains its settings.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';

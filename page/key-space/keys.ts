@@ -1,4 +1,4 @@
-// The keys of ids, and their XOR distances (docs/PROTOCOL.md).
+// The keys of ids, and their XOR distances (docs/contributing/protocol.md).
 
 import { sha256 } from '@noble/hashes/sha2.js';
 

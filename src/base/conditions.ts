@@ -1,4 +1,4 @@
-// Trouble that begins and ends, such as a missing quorum. docs/MONITORING.md explains each name.
+// Trouble that begins and ends, such as a missing quorum. docs/node/monitoring.md explains each name.
 
 import type { DisgoverError } from './errors.js';
 

@@ -2,7 +2,7 @@
 
 import { recogniseInCopies } from './package-copies.js';
 
-/** All codes, without `ERR_`, as they travel on the wire. `docs/ERRORS.md` explains each of them. */
+/** All codes, without `ERR_`, as they travel on the wire. `docs/{node,agent}/errors.md` explain them. */
 export const faultCodes = [
   // Input of the application
   'BAD_CONTACT',
@@ -323,7 +323,7 @@ const refusedContactCodes: ReadonlySet<FaultCode> = new Set([
 ]);
 
 /**
- * The codes that a peer may send, by message type (docs/PROTOCOL.md, section 11). Codes about this node's own
+ * The codes that a peer may send, by message type (docs/contributing/protocol.md, section 11). Codes about this node's own
  * state, such as `CLOSED`, are excluded, so that a peer cannot fake them.
  */
 const allowedIn: Readonly<Record<'close' | 'error', ReadonlySet<string>>> = {

@@ -136,7 +136,7 @@ export class Reports implements Reporter {
   registrationRefused(event: DisgoverEvents['registrationRefused']): void {
     const { id, code } = event;
     this.count('registrationRefused', code);
-    const advice = adviceByCode[code] ?? 'see docs/ERRORS.md';
+    const advice = adviceByCode[code] ?? 'see docs/node/errors.md';
     const detail =
       event.detail === undefined
         ? `another node refuses to hold ${quote(id)}, which is registered here: ${advice}`

@@ -15,7 +15,7 @@ import type { DialTarget } from '../net/session/dial-policy.js';
 export const SOCKET_TRANSPORTS: ReadonlySet<string> = new Set(['tcp', 'ws']);
 
 const MAX_PORT = 65_535;
-/** URL paths that mean the default path (docs/PROTOCOL.md 2.4). */
+/** URL paths that mean the default path (docs/contributing/protocol.md 2.4). */
 const DEFAULT_PATH_SPELLINGS = ['', '/', '/disgover', '/disgover/'];
 
 /** The ports that an error message suggests for a URL without a port. */

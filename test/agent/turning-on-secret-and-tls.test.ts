@@ -1,4 +1,4 @@
-// The steps of docs/SECURITY.md, with agents that read real files.
+// The steps of docs/agent/security.md, with agents that read real files.
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes, X509Certificate } from 'node:crypto';

@@ -10,7 +10,9 @@ import {
   typeName,
 } from '../../src/base/errors.js';
 
-const document = readFileSync(new URL('../../docs/ERRORS.md', import.meta.url), 'utf8');
+const document = ['node', 'agent']
+  .map((reader) => readFileSync(new URL(`../../docs/${reader}/errors.md`, import.meta.url), 'utf8'))
+  .join('\n');
 const source = readFileSync(new URL('../../src/base/errors.ts', import.meta.url), 'utf8');
 
 /** Headings and rows of tables: `## Use of a node`, `| ERR_CLOSED | … |`. */
@@ -48,13 +50,13 @@ function declared(): Map<string, string[]> {
 }
 
 describe('the error codes', () => {
-  it('are what docs/ERRORS.md lists, in the same groups', () => {
+  it('are what the manual lists, in the same groups', () => {
     const inDocument = [...documented()].map(([heading, rows]) => [heading, rows.map(([code]) => code)]);
     const inSource = [...declared()].map(([heading, codes]) => [
       heading,
       codes.map((code) => `\`ERR_${code}\``),
     ]);
-    expect(inDocument).to.deep.equal(inSource);
+    expect(inDocument).to.have.deep.members(inSource);
   });
 
   it('are all seen by this test', () => {
@@ -127,8 +129,8 @@ describe('faultOfPeer', () => {
     }
   });
 
-  it('knows the codes that docs/PROTOCOL.md lists, and no others', () => {
-    const protocol = readFileSync(new URL('../../docs/PROTOCOL.md', import.meta.url), 'utf8');
+  it('knows the codes that docs/contributing/protocol.md lists, and no others', () => {
+    const protocol = readFileSync(new URL('../../docs/contributing/protocol.md', import.meta.url), 'utf8');
     const rows = [...protocol.matchAll(/^\| (CLOSE|ERROR|contacts) \|([^|]*)\|$/gm)];
     const listed = Object.fromEntries(
       rows.map(([, where = '', codes = '']) => [

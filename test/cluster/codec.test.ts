@@ -120,7 +120,7 @@ describe('items of a cluster', () => {
   });
 
   for (const { name, hex, item } of readVectors<{ name: string; hex: string; item: unknown }[]>('cluster'))
-    it(`match the vector of docs/PROTOCOL.md: ${name}`, () => {
+    it(`match the vector of docs/contributing/protocol.md: ${name}`, () => {
       const [read] = readItems(bytesOfHex(hex));
       expect(JSON.parse(plainVector(read))).to.deep.equal(item);
       expect(hexOf(itemBytes(read as Item))).to.equal(hex);

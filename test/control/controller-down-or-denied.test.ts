@@ -1,5 +1,5 @@
 // @slow
-// The recoveries of a controller in docs/CONTROL.md, step by step, in virtual time.
+// The recoveries of a controller in docs/agent/control-plane.md, step by step, in virtual time.
 
 import { expect } from 'chai';
 import { count } from '../support/clusters.js';

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { sample } from '../support/manual.js';
 import { linesOf } from '../support/programs.js';
 
-describe('docs/CONTROL.md', () => {
+describe('docs/agent/control-plane.md', () => {
   it('begins with a program that prints the documented output', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'disgover-control-'));
     const program = sample('control-plane');

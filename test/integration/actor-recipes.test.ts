@@ -1,5 +1,5 @@
 // @slow
-// The code blocks of docs/GUIDE-ACTORS.md. That of Socket.IO also runs in `actor-frameworks.test.ts`.
+// The code blocks of docs/actors. That of Socket.IO also runs in `actor-frameworks.test.ts`.
 
 import { EventEmitter, once } from 'node:events';
 import { get } from 'node:http';

@@ -1,5 +1,5 @@
 // @slow
-// The nginx configuration of docs/GUIDE-ACTORS.md, and what it retries.
+// The nginx configuration of docs/actors/production.md, and what it retries.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -178,7 +178,7 @@ const table: Record<string, readonly Request[]> = {
   ],
 };
 
-/** docs/CONSUL.md lists these fields as absent. */
+/** docs/agent/consul.md lists these fields as absent. */
 const ABSENT = ['CreateIndex', 'ModifyIndex', 'Definition', 'Proxy', 'Connect', 'ContentHash'];
 /** What describes the server itself: its service, and its entries in `Meta` and `TaggedAddresses`. */
 const OF_SERVER = ['consul', 'consul-network-segment', 'name', 'lan_ipv4', 'wan_ipv4'];

@@ -1,5 +1,5 @@
 // @slow
-// A peer that is written from docs/PROTOCOL.md alone runs among real nodes. This checks that the page is
+// A peer that is written from docs/contributing/protocol.md alone runs among real nodes. This checks that the page is
 // complete.
 
 import { randomBytes } from 'node:crypto';

@@ -1,5 +1,5 @@
 // @slow
-// Follows docs/TUTORIAL.md: saves its files in an empty project, runs its commands, and compares their output.
+// Follows docs/start/tutorial.md: saves its files in an empty project, runs its commands, and compares their output.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';

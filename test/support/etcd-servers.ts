@@ -100,7 +100,7 @@ export class EtcdServers {
     return (await promisify(execFile)('etcdctl', args, { env })).stdout;
   }
 
-  /** The steps of docs/CONTROL.md. The password of `disgover` is `secret`, that of `root` is `root`. */
+  /** The steps of docs/agent/control-plane.md. The password of `disgover` is `secret`, that of `root` is `root`. */
   async addUsers(): Promise<void> {
     for (const words of [
       'user add root:root',

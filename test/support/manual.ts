@@ -1,10 +1,29 @@
-// The code blocks of the manual, for tests that run them. A block is marked after its language: ```js sample=NAME
+// The pages of the manual, and its code blocks for tests that run them.
+// A block is marked after its language: ```js sample=NAME
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readInRoot, root } from './programs.js';
 
-const pages = readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? `docs/${name}` : []));
+/** The Markdown files in a folder of the repository, at any depth. */
+export const pagesIn = (folder: string): string[] =>
+  readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.md') && !name.includes('node_modules'))
+    .map((name) => join(folder, name));
+
+/** The pages that only forward from the paths of earlier releases, each with the anchors that it had. */
+export const formerPages: ReadonlyMap<string, string[]> = new Map(
+  readInRoot('test/fixtures/manual-former-anchors.txt')
+    .trim()
+    .split('\n')
+    .map((line) => {
+      const [name, ...anchors] = line.split(' ');
+      return [`docs/${name}`, anchors];
+    }),
+);
+
+export const pages: readonly string[] = pagesIn('docs').filter((page) => !formerPages.has(page));
+
 const blocks = ['README.md', ...pages].flatMap((page) => [
   ...readInRoot(page).matchAll(/^ *```\w+ sample=(\S+)\n(.*?)^ *```$/gms),
 ]);

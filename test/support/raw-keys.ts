@@ -1,4 +1,4 @@
-// Keys and proofs as docs/PROTOCOL.md §5 wants them, by node:crypto alone: like the raw peer, this shares nothing with src/.
+// Keys and proofs as docs/contributing/protocol.md §5 wants them, by node:crypto alone: like the raw peer, this shares nothing with src/.
 
 import {
   createHash,

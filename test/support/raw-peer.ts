@@ -1,4 +1,4 @@
-// A small peer over TCP, written from docs/PROTOCOL.md alone. It imports nothing of src/, so that a fault there is not met by
+// A small peer over TCP, written from docs/contributing/protocol.md alone. It imports nothing of src/, so that a fault there is not met by
 // the same fault here; and it sends any message in any order, since half of its use is to misbehave.
 
 import { createHash, randomBytes } from 'node:crypto';
@@ -320,7 +320,7 @@ class Fields {
   }
 }
 
-/** What a frame says. Throws where the frame is not as docs/PROTOCOL.md wants it. */
+/** What a frame says. Throws where the frame is not as docs/contributing/protocol.md wants it. */
 export function readFrame(bytes: Buffer): RawFrame {
   const fields = new Fields(bytes);
   const message = readMessage(fields.u8(), fields);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the vectors of this folder from the words of docs/PROTOCOL.md. It shares no code with the engine on purpose.
+"""Writes the vectors of this folder from the words of docs/contributing/protocol.md. It shares no code with the engine on purpose.
 
     python3 generate.py           says which files differ from what it would write, exit 1 if any
     python3 generate.py --write   writes them

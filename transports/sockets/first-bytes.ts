@@ -49,7 +49,7 @@ export const HTTP_ANSWER_TLS_REQUIRED = httpAnswer(
   'Upgrade: TLS/1.3, HTTP/1.1',
 );
 
-/** A framed CLOSE `TLS_REQUIRED`, for nodes that dial without TLS (docs/PROTOCOL.md 3.1, 4.3). */
+/** A framed CLOSE `TLS_REQUIRED`, for nodes that dial without TLS (docs/contributing/protocol.md 3.1, 4.3). */
 export const CLOSE_TLS_REQUIRED = Buffer.concat([
   Buffer.from('0000000f' + '03' + '0c', 'hex'), // 15 bytes: CLOSE, a code of 12 bytes
   Buffer.from('TLS_REQUIRED'),

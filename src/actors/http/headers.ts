@@ -1,4 +1,4 @@
-// The headers between hosts. docs/PROTOCOL.md specifies those of our own, and RFC 9110, section 7.6, the rest.
+// The headers between hosts. docs/contributing/protocol.md specifies those of our own, and RFC 9110, section 7.6, the rest.
 //
 // All are taken from `rawHeaders`, because an application may have changed `headers`.
 

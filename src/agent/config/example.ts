@@ -1,9 +1,9 @@
-// Generates disgover.example.toml and the table of keys in docs/AGENT.md.
+// Generates disgover.example.toml and the table of keys in docs/agent/running.md.
 
 import { type Key, keyNames, keys, plain } from './keys.js';
 
 const HEAD = `# The configuration of \`disgover agent --config disgover.toml\`.
-# Every key is optional; those below show an example each. docs/AGENT.md explains them.
+# Every key is optional; those below show an example each. docs/agent/running.md explains them.
 # A flag or a variable wins over this file. \`disgover reload\` reads it again.
 
 # Replaces \${NAME} and \${NAME:-default} in the strings of this file by variables of the environment.

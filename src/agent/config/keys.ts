@@ -1,5 +1,5 @@
 // All configuration keys. Flags, environment variables, the TOML file, its example, the table in
-// docs/AGENT.md and most options of the agent derive from this table.
+// docs/agent/running.md and most options of the agent derive from this table.
 
 import { FEWEST_SESSIONS, limits, MOST_SESSIONS } from '../../base/limits.js';
 import { defaultSizes, orderRanges } from '../../control/orders/order-sizes.js';

@@ -7,7 +7,7 @@ import { ok, type Route, route } from './route.js';
 import { contact, id, member, object, openObject, type Schema, text } from './schemas.js';
 
 const failure = object({
-  code: { type: 'string', pattern: '^ERR_[A-Z0-9_]+$', description: 'Stable. `docs/ERRORS.md` has all.' },
+  code: { type: 'string', pattern: '^ERR_[A-Z0-9_]+$', description: 'Stable. See `docs/agent/errors.md`.' },
   message: text,
   requestId: { type: 'string', description: 'Finds the request in the log of the agent.' },
   'isService?': { type: 'boolean', description: 'Set if no contact has the name, but a service has.' },

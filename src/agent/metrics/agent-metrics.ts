@@ -22,7 +22,7 @@ export class AgentMetrics extends ScrapedMetrics implements Metrics {
     const registers = [this.registry];
     this.#events = new Counter({
       name: 'disgover_events_total',
-      help: 'What the node counts: refused peers, failed requests, conflicts. The code is that of docs/ERRORS.md.',
+      help: 'What the node counts: refused peers, failed requests, conflicts. The code is that of docs/node/errors.md.',
       labelNames: ['event', 'code'],
       registers,
     });

@@ -38,7 +38,7 @@ export function isFailing(health: Health | undefined): boolean {
 
 /**
  * Whether a batch shows the row as deleted, and carries its contact with the state instead. Members of
- * releases without states would otherwise list a failing row or a standby. docs/PROTOCOL.md calls such a row
+ * releases without states would otherwise list a failing row or a standby. docs/contributing/protocol.md calls such a row
  * "withheld".
  */
 export function isSentAsDeleted(state: RowState | undefined): boolean {

@@ -1,7 +1,7 @@
 // Encodes and decodes the items that members of a cluster exchange. A message holds several items: kind (1
 // byte) · length (2) · fields.
 //
-// docs/PROTOCOL.md specifies the layout. `readItems` never throws: it skips malformed items and unknown
+// docs/contributing/protocol.md specifies the layout. `readItems` never throws: it skips malformed items and unknown
 // kinds.
 
 import { Refusal } from '../../base/errors.js';

@@ -20,8 +20,8 @@ describe('the example configuration', () => {
     expect(Object.keys(settings)).to.deep.equal(keyNames);
   });
 
-  it('is explained in docs/AGENT.md', () => {
-    expect(readInRoot('docs/AGENT.md')).to.include(tableOfKeys());
+  it('is explained in docs/agent/running.md', () => {
+    expect(readInRoot('docs/agent/running.md')).to.include(tableOfKeys());
   });
 
   it('has each limit of the HTTP interface', () => {

@@ -64,7 +64,7 @@ describe('MemberList', () => {
     expect([list.living, list.size, list.take(dead)]).to.deep.equal([0, 0, undefined]);
   });
 
-  it('has the hashes of docs/PROTOCOL.md', () => {
+  it('has the hashes of docs/contributing/protocol.md', () => {
     const { list } = setUp([
       updateOn('one', 'alive', 1_767_225_600_000),
       updateOn('five', 'suspect', 1_767_225_600_001),

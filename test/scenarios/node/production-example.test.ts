@@ -227,7 +227,7 @@ describe('the production example', () => {
   });
 
   describe('with the sizes that the manual advises', () => {
-    const rows = [...readInRoot('docs/OPERATIONS.md').matchAll(/^\| (\d) \| (\d) \| (\d) \| (\d)/gm)];
+    const rows = [...readInRoot('docs/actors/ownership.md').matchAll(/^\| (\d) \| (\d) \| (\d) \| (\d)/gm)];
 
     it('has a quorum above half of the peak', () => {
       expect(rows).not.to.have.length(0);

@@ -58,7 +58,7 @@ export async function showActors(stage: Stage): Promise<void> {
       hosts.filter((host) => host !== owner),
       'a new cart',
     );
-    stage.explain('A real cart would load its items from your database. See docs/GUIDE-ACTORS.md.');
+    stage.explain('A real cart would load its items from your database. See docs/actors/guide.md.');
   } finally {
     const killed = hosts.filter(({ child }) => child.kill('SIGKILL'));
     await Promise.all(killed.map(({ child }) => once(child, 'exit')));

@@ -46,6 +46,6 @@ export function showArbiter(stage: Stage): Promise<void> {
       return { result: 'and withdraws its contact' };
     });
     await finds('backup', 1);
-    stage.explain('An arbiter can also merge contacts, as sets or counters. See docs/ARBITERS.md.');
+    stage.explain('An arbiter can also merge contacts, as sets or counters. See docs/arbiters/guide.md.');
   });
 }

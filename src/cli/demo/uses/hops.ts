@@ -25,5 +25,5 @@ export async function showHops(stage: Stage): Promise<void> {
         result: `${digits(figures.hops?.mean, 1)} hops; a node knows ${digits(figures.table?.mean, 0)} others`,
       };
     });
-  stage.explain('"npx disgover hops" measures a network that you describe. See docs/HOPS.md.');
+  stage.explain('"npx disgover hops" measures a network that you describe. See docs/research/hops.md.');
 }

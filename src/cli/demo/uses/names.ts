@@ -33,6 +33,6 @@ export function showNames(stage: Stage): Promise<void> {
       server.close();
     }
     names.close();
-    stage.explain('It works with TCP and gRPC, too. See docs/NAMES.md.');
+    stage.explain('It works with TCP and gRPC, too. See docs/names/guide.md.');
   });
 }

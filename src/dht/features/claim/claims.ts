@@ -40,7 +40,7 @@
 //   side can do. An owner on the minority side gives up before its lease expires (`leases.ts`), and step 3
 //   waits that long.
 //
-// Faults that can give an id two owners (a claim is not a lock; docs/LIMITS.md has further cases):
+// Faults that can give an id two owners (a claim is not a lock; docs/actors/best-effort.md has further cases):
 // - An owner that is paused, or is cut off without a lease, can keep running alongside its successor.
 // - Without `quorum`: after times.silentNodeMs, each side of a partition stops counting the other, and can grant the id.
 // - Without `quorum`: a firewall that refuses connections, instead of dropping packets, defeats the majority rule. The

@@ -1,4 +1,4 @@
-// Consul's HTTP API. docs/CONSUL.md lists its routes and the differences.
+// Consul's HTTP API. docs/agent/consul.md lists its routes and the differences.
 
 import type { HttpDeps } from '../../deps.js';
 import type { AddRoute } from '../../dispatch.js';

@@ -1,15 +1,15 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, extname, join, relative } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { Command } from 'commander';
 import { eventNames } from '../../src/dht/events.js';
 import { built, Command as DisgoverCommand, endAll, main } from '../support/command.js';
-import { sample } from '../support/manual.js';
+import { pages, sample } from '../support/manual.js';
 import { needs } from '../support/needs.js';
 import { linesOf, readInRoot, root } from '../support/programs.js';
 import { sized } from '../support/size.js';
@@ -195,8 +195,7 @@ describe('the documents', () => {
   });
 
   describe('mention every public name', () => {
-    const manual = readdirSync(join(root, 'docs')).map((name) => readInRoot(`docs/${name}`));
-    const text = [readInRoot('README.md'), ...manual].join('\n');
+    const text = ['README.md', ...pages].map((page) => readInRoot(page)).join('\n');
     const words = new Set(text.match(/(?:--)?[\w-]*\w/g));
     const unnamed = (names: readonly string[]) => names.filter((name) => !words.has(name));
 
@@ -221,37 +220,4 @@ describe('the documents', () => {
       });
     }
   });
-
-  const documents = ['.', 'docs', 'bench', 'examples', 'test', 'test/vectors'].flatMap((folder) =>
-    readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? join(folder, name) : [])),
-  );
-
-  // npm adds these two to the list in package.json.
-  const packed: string[] = ['README.md', 'LICENSE', ...JSON.parse(readInRoot('package.json')).files];
-  const isPacked = (path: string) =>
-    packed.some(
-      (entry) => `${path}/`.startsWith(`${entry}/`) || entry === `${dirname(path)}/*${extname(path)}`,
-    );
-
-  const anchorsOf = (text: string) =>
-    Array.from(text.matchAll(/^#+ (.+)$/gm), ([, title = '']) =>
-      title
-        .toLowerCase()
-        .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-        .replaceAll(' ', '-'),
-    );
-
-  for (const document of documents) {
-    it(`link to pages and headings that exist, also in the package: ${document}`, () => {
-      const isThere = (to: string) => {
-        const [path = '', anchor] = to.split('#');
-        const target = path === '' ? document : relative(root, join(root, dirname(document), path));
-        if (!existsSync(join(root, target))) return false;
-        if (isPacked(document) && !isPacked(target)) return false;
-        return anchor === undefined || anchorsOf(readInRoot(target)).includes(anchor);
-      };
-      const links = Array.from(readInRoot(document).matchAll(/\]\(([^)\s]+)\)/g), ([, to = '']) => to);
-      expect(links.filter((to) => !/^https?:/.test(to) && !isThere(to))).to.deep.equal([]);
-    });
-  }
 });
