@@ -78,7 +78,7 @@ const layers = {
   'src/': 'base io net dht node index plugin sources cluster client control resolve actors testing agent cli',
   'src/dht/': `times warnings contact-input seed join-report options own-node arbitration events reports
     kademlia entities features requests`,
-  'src/dht/kademlia/': 'routing liveness bridges lookup deps join find-node hooks',
+  'src/dht/kademlia/': 'liveness routing bridges lookup quorum deps join find-node hooks',
   'src/dht/entities/': 'contacts relay confirm find deps registrar holder hooks',
   'src/dht/features/': 'watch relay-service claim',
 };

@@ -9,7 +9,7 @@ import type { Contacts } from '../../src/dht/entities/contacts/contacts.js';
 import type { Copy } from '../../src/dht/entities/contacts/copy.js';
 import { Finder } from '../../src/dht/entities/find/find.js';
 import { Liveness } from '../../src/dht/kademlia/liveness/liveness.js';
-import { Quarantine } from '../../src/dht/kademlia/routing/quarantine.js';
+import { Quarantine } from '../../src/dht/kademlia/liveness/quarantine.js';
 import { Extensions } from '../../src/net/extensions.js';
 import { AskedHosts } from './asked-hosts.js';
 import { LookupNetwork, type LookupNetworkOptions } from './lookup-network.js';

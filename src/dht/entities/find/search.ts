@@ -12,8 +12,6 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Freshness, Nodes, Unsure } from '../../../base/wire/messages.js';
 import type { OutOfReach } from '../../kademlia/bridges/out-of-reach.js';
 import { type Liveness, stillCountsAfter } from '../../kademlia/liveness/liveness.js';
-import type { Quorum } from '../../kademlia/liveness/quorum.js';
-import { areSurvivorsSilent, type SurvivingHoldersDeps } from '../../kademlia/liveness/surviving-holders.js';
 import type { LookupEnd } from '../../kademlia/lookup/lookup.js';
 import {
   isIncompleteLookup,
@@ -21,6 +19,8 @@ import {
   type RunOptions,
 } from '../../kademlia/lookup/lookup-runner.js';
 import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
+import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import { areSurvivorsSilent, type SurvivingHoldersDeps } from '../../kademlia/quorum/surviving-holders.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { OwnNode } from '../../own-node.js';
 import { isLegacyNewcomer } from '../confirm/released.js';

@@ -16,7 +16,7 @@ import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Receipt } from '../../entities/registrar/publish/acks.js';
-import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import { times } from '../../times.js';
 import { type DeadOwner, isTransient } from './rounds.js';
 

@@ -2,7 +2,7 @@
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
-import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import { Ballot, type BallotDeps, type BallotOutcome, refusalAmong, type SharedRequests } from './ballot.js';
 import type { BlockingCopies } from './blocking-copies.js';
 import type { GroupSize } from './group-size.js';

@@ -36,7 +36,7 @@
 //   unresponsive for times.reservedMs (5 s). So a claimant relies on only those 5 s, and needs a new ballot
 //   if its ballot and announce take longer.
 // - Partitions: two claimants may have no voter in common. So if a voter or the owner is unresponsive, a
-//   claimant must also reach a majority of the id's k closest nodes (`liveness/quorum.ts`), which only one
+//   claimant must also reach a majority of the id's k closest nodes (`quorum/quorum.ts`), which only one
 //   side can do. An owner on the minority side gives up before its lease expires (`leases.ts`), and step 3
 //   waits that long.
 //

@@ -13,7 +13,7 @@ import { processOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import { type Quorum, RECENT_RESPONSE_MS } from '../../kademlia/liveness/quorum.js';
+import { type Quorum, RECENT_RESPONSE_MS } from '../../kademlia/quorum/quorum.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { ResolvedOptions } from '../../options.js';
 

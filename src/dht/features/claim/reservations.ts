@@ -19,7 +19,7 @@ import type { SessionPool } from '../../../net/session/session-pool.js';
 import type { Copy } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { JoinState } from '../../join-report.js';
-import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import { times } from '../../times.js';
 import type { BlockingCopies } from './blocking-copies.js';
 import { NO_STAMP } from './rounds.js';

@@ -41,7 +41,7 @@ import {
 } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import { times } from '../../times.js';
 import type { GroupSize } from './group-size.js';
 import { witnessCountOf } from './witnesses.js';

@@ -15,7 +15,7 @@ import { LatestMap } from '../../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';

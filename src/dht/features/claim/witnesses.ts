@@ -15,7 +15,7 @@ import { closestOf } from '../../../base/id/closest-list.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import type { Quorum } from '../../kademlia/liveness/quorum.js';
+import type { Quorum } from '../../kademlia/quorum/quorum.js';
 
 export interface WitnessesDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {
   readonly liveness: Liveness;

@@ -29,8 +29,8 @@ import type { RpcClient } from '../../../net/rpc/client.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
 import { times } from '../../times.js';
+import { type Liveness, stillCountsAfter } from '../liveness/liveness.js';
 import type { Routing } from '../routing/routing.js';
-import { type Liveness, stillCountsAfter } from './liveness.js';
 
 export interface QuorumDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'runtime'>;

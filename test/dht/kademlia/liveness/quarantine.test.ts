@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { limits } from '../../../../src/base/limits.js';
-import { Quarantine } from '../../../../src/dht/kademlia/routing/quarantine.js';
+import { Quarantine } from '../../../../src/dht/kademlia/liveness/quarantine.js';
 import { encodedOf } from '../../../support/contacts.js';
 import { idOf } from '../../../support/ids.js';
 
