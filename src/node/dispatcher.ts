@@ -101,7 +101,6 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
 
   onAdded(node: EncodedContact): void {
     const { reports, bootstrap, registrar, handoff } = this.#deps;
-    this.#deps.liveness.recordArrival(node);
     reports.emitTableChange('nodeAdded', node);
     this.#deps.groupSize.onNodeAdded(node);
     this.#deps.groupTerms?.onNodeAdded(node);

@@ -129,6 +129,7 @@ export class Engine extends WithOptions {
     replicas: this.options.replicas,
     runtime: this.options.runtime,
     alarms: this.alarms,
+    liveness: this.liveness,
     arbitrate: (entry, latest) => arbitrateNode(this.arbitration, entry, latest),
     isDialable: (contact) => this.self.canDial(contact),
     hintBytes: this.options.hintBytes,

@@ -38,7 +38,7 @@ export function localViewOfEngine(engine: Engine): LocalView {
     get isClosed() {
       return engine.isClosed;
     },
-    skippedNodes: () => routing.quarantinedNodes().map(({ contact }) => contact),
+    skippedNodes: () => engine.liveness.quarantinedNodes().map(({ contact }) => contact),
     isSilentOrGone: (node) => engine.liveness.isSilentOrGone(EncodedContact.from(node)),
     get requestTimeoutMs() {
       return roundTrip.pauseMs;

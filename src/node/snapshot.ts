@@ -3,6 +3,7 @@
 import type { Contact } from '../base/contracts/contact.js';
 import { limits } from '../base/limits.js';
 import type { JoinState } from '../dht/join-report.js';
+import { MAX_PEER_RECORDS } from '../dht/kademlia/liveness/peer-records.js';
 import type { Warning } from '../dht/warnings.js';
 import type { Engine } from './engine.js';
 
@@ -47,7 +48,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'replacements', size: replacements, cap: BUCKETS * limits.replacementsPerBucket },
       { name: 'hints', size: hints, cap: routing.maxHints },
       { name: 'residents', size: residents, cap: limits.residents },
-      { name: 'quarantine', size: quarantine, cap: 2 * limits.quarantined },
+      { name: 'quarantine', size: quarantine, cap: MAX_PEER_RECORDS + limits.quarantined },
       { name: 'lost', size: lost, cap: limits.lostNodes },
       { name: 'bridges', size: bridges.size, cap: limits.bridges },
       { name: 'verifications', size: verifications, cap: 2 * limits.verifications },
@@ -63,7 +64,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'misses', size: contacts.cache.notFoundCount, cap: limits.misses },
       { name: 'held', size: contacts.held.size, cap: contacts.held.maxSize },
       { name: 'silentHosts', size: engine.hostChecks.silentHostCount, cap: limits.silentHosts },
-      { name: 'silentNodes', size: engine.liveness.size, cap: limits.silentHosts },
+      { name: 'silentNodes', size: engine.liveness.size, cap: MAX_PEER_RECORDS },
       { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
       { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },

@@ -58,7 +58,6 @@ export class Finding extends LookupNetwork {
       routing: {
         isTooFarToHold: () => this.isTooFar,
         isLostSince: () => false,
-        lostNodes: { contactsLostSince: () => [] },
       },
       quorum: {
         isAlone: options.expected === 1 && options.start.length === 0,

@@ -8,6 +8,7 @@ import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Reports } from '../reports.js';
 import type { OutOfReach } from './bridges/out-of-reach.js';
+import type { Liveness } from './liveness/liveness.js';
 import type { LookupRunner } from './lookup/lookup-runner.js';
 import type { Routing } from './routing/routing.js';
 
@@ -16,6 +17,7 @@ export interface KademliaDeps {
   readonly self: OwnNode;
   readonly reports: Reports;
   readonly alarms: Alarms;
+  readonly liveness: Liveness;
   readonly routing: Routing;
   readonly client: RpcClient;
   readonly lookupRunner: LookupRunner;

@@ -20,7 +20,7 @@ import {
 } from '../../kademlia/lookup/lookup-runner.js';
 import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
 import type { Quorum } from '../../kademlia/quorum/quorum.js';
-import { areSurvivorsSilent, type SurvivingHoldersDeps } from '../../kademlia/quorum/surviving-holders.js';
+import { areSurvivorsSilent } from '../../kademlia/quorum/surviving-holders.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { OwnNode } from '../../own-node.js';
 import { isLegacyNewcomer } from '../confirm/released.js';
@@ -49,7 +49,7 @@ export interface SearchDeps extends AnsweredCopiesDeps {
   /** The round-trip estimate over all peers. */
   readonly roundTrip: { readonly deadlineMs: number };
   readonly lookupRunner: LookupRunner;
-  readonly routing: Pick<Routing, 'isTooFarToHold' | 'isLostSince'> & SurvivingHoldersDeps['routing'];
+  readonly routing: Pick<Routing, 'isTooFarToHold' | 'isLostSince'>;
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
   readonly quorum: Pick<Quorum, 'isAlone' | 'reachesMajority'>;
   readonly handoff:

@@ -30,7 +30,7 @@ import type { ShareSender } from './share-sender.js';
 
 export type ReconcilerDeps = Pick<
   NodeDeps,
-  'alarms' | 'options' | 'self' | 'routing' | 'client' | 'contacts'
+  'alarms' | 'options' | 'self' | 'routing' | 'liveness' | 'client' | 'contacts'
 >;
 
 /** Knows the joining nodes that are fetching their replicas themselves, or just have. */
@@ -139,7 +139,7 @@ export class Reconciler {
     this.#departed.clear();
     const recentJoins = [...this.#joins.values()].filter(({ at }) => this.#now - at < times.settlingMs);
     const settling = [...recentJoins.map(({ node }) => node), ...this.#fetchers.newcomers];
-    const failing = this.#deps.routing.quarantinedNodes().filter((node) => this.#isInTable(node));
+    const failing = this.#deps.liveness.quarantinedNodes().filter((node) => this.#isInTable(node));
     return { joined: joins.map(({ node }) => node), departed, failing, settling };
   }
 

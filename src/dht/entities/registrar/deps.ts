@@ -13,7 +13,6 @@ export interface OwnShares {
 /** The parts of the node that the registrar uses. `Engine` creates the required ones before the registrar. */
 export interface RegistrarDeps extends NodeDeps {
   readonly bridges: Bridges;
-  readonly liveness: { recentlySilentNodes(): readonly EncodedContact[] };
   readonly selfLookup: { runNow(): Promise<void> };
   readonly notices: { notifyLoser(rival: HostCopy): void };
   readonly handoff?: { readonly shareSender: OwnShares } | undefined;

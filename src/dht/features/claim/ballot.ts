@@ -31,7 +31,7 @@ export interface BallotDeps
   readonly quorum: Pick<Quorum, 'reachesMajority'>;
   readonly handoff: { readonly whyUnsure: Unsure | undefined } | undefined;
   readonly roundTrip: { readonly deadlineMs: number };
-  readonly liveness: Pick<Liveness, 'allSilentNodes' | 'recentlySilentNodes' | 'isSilentTooLong' | 'isGone'>;
+  readonly liveness: Liveness;
 }
 
 /** The requests that concurrent ballots have in common. */

@@ -52,7 +52,7 @@ export type SilentHostsDeps = HostChecksDeps &
     readonly hostChecks: Pick<HostChecks, 'ask'>;
     readonly groupSize: Pick<GroupSize, 'reachesQuorum'>;
     readonly roundTrip: { readonly pauseMs: number };
-    readonly liveness: Pick<Liveness, 'recentlySilentNodes'>;
+    readonly liveness: Pick<Liveness, 'recentlySilentNodes' | 'prolongQuarantine'>;
   };
 
 interface SilentHost {
@@ -415,7 +415,7 @@ export class SilentHosts {
   /** Makes lookups skip the host until after the next probe. It may be a holder too, and would delay our finds. */
   #keepOutOfLookups(copy: HostCopy): void {
     if (copy.host !== undefined)
-      this.#deps.routing.prolongQuarantine(copy.host, copy.contact, 2 * times.probeMs);
+      this.#deps.liveness.prolongQuarantine(copy.host, copy.contact, 2 * times.probeMs);
   }
 
   /** While this process was stalled it sent no probes, so that time does not count against the host. */

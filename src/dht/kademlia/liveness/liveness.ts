@@ -4,42 +4,20 @@
 // be running behind a partition. A node that has provably exited (`evidence.ts`) is `gone`. Lookups skip
 // both kinds, so finds and claims need these records to tell a departed holder from an unreachable one.
 //
-// Invariant: a node that lookups skip, or that the routing table drops, is recorded as silent or gone. Without that
-// record, a claim would neither ask that holder nor count it as missing, and a name could get two owners. Code that
-// skips or drops a node must therefore record the reason. A response from the node ends both its silence and its
-// quarantine. Only a node that has provably exited needs no record, because claims must not count it as missing.
+// Invariant: a node that lookups skip, or that the routing table drops, is silent or gone in the same record. Otherwise a
+// claim would neither ask that holder nor count it as missing, and a name could get two owners. So a quarantine starts a
+// silence unless the node is gone, a response ends both, and a record that is evicted takes its quarantine with it.
 
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { DisgoverError } from '../../../base/errors.js';
 import { evidenceOf, provesExit } from '../../../base/evidence.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
-import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { times } from '../../times.js';
-
-/** A period in which a node has not responded to any request. */
-interface Silence {
-  /** When the first request failed, or later if other nodes still hear from the node (`indirect-probes.ts`). */
-  readonly since: number;
-  readonly lastFailureAt: number;
-  /** Whether the node was in the routing table. If not, it may not exist: a malicious peer can list fake nodes. */
-  readonly wasInRoutingTable: boolean;
-}
-
-interface NodeRecord {
-  node: EncodedContact;
-  /** When we sent the latest request that the node responded to. */
-  reachedAt: number;
-  state: 'responsive' | 'gone' | Silence;
-  /** When a request first failed, if that failure is the only evidence that the node is gone. */
-  refusedAt?: number | undefined;
-  /** When the node said goodbye, or another node took its address. */
-  leftAt?: number | undefined;
-  /** Set if the record exists only because the node has left. */
-  expiresAt?: number | undefined;
-}
+import { type PeerRecord, PeerRecords, type Silence } from './peer-records.js';
+import { covers, quarantineAfter } from './quarantine.js';
 
 /**
  * If two failed requests to a node are this far apart, the node may have recovered in between. It then counts as
@@ -65,14 +43,13 @@ export function stillCountsAfter(error: DisgoverError): boolean {
   return !provesExit(error) && error.code !== 'ERR_NO_TRANSPORT_FOR';
 }
 
-function isSilent(state: NodeRecord['state'] | undefined): state is Silence {
+function isSilent(state: PeerRecord['state'] | undefined): state is Silence {
   return typeof state === 'object';
 }
 
 export class Liveness {
   readonly #runtime: Pick<Runtime, 'now'>;
-  // To save memory, only nodes that have been unresponsive, have just left or are explicitly tracked have a record.
-  readonly #records = new LatestMap<ContactId, NodeRecord>(limits.silentHosts);
+  readonly records = new PeerRecords();
   // The nodes that have failed since the last response of any node. Holds at most OUTAGE_NODES ids.
   #outage: { readonly since: number; readonly failedIds: Set<ContactId> } | undefined;
   #lastResponseAt = Number.NEGATIVE_INFINITY;
@@ -83,14 +60,12 @@ export class Liveness {
 
   /** The number of unresponsive nodes. */
   get size(): number {
-    return [...this.#records.values()].filter(({ state }) => isSilent(state)).length;
+    return this.records.all().filter(({ state }) => isSilent(state)).length;
   }
 
   /** Starts tracking the node's responses. */
   track(node: EncodedContact): void {
-    const record = this.#records.get(node.id);
-    if (record === undefined) this.#setState(node, 'responsive');
-    else record.expiresAt = undefined;
+    this.records.open(node, true);
   }
 
   /**
@@ -99,10 +74,11 @@ export class Liveness {
    * @returns The outage that this response ends, if requests have failed since any node last responded.
    */
   recordResponse(node: EncodedContact | undefined, sentAt: number): Outage | undefined {
-    const record = node === undefined ? undefined : this.#records.get(node.id);
+    const record = node === undefined ? undefined : this.records.get(node);
     if (record !== undefined) {
       record.reachedAt = Math.max(record.reachedAt, sentAt);
       record.state = 'responsive';
+      record.quarantine = undefined;
     }
     this.#lastResponseAt = this.#runtime.now();
     return this.#endOutage();
@@ -118,6 +94,7 @@ export class Liveness {
   /** Records a failed request. Depending on the error, the node then counts as unresponsive or as gone. */
   recordFailure(node: EncodedContact, error: DisgoverError, isInRoutingTable: boolean): void {
     const now = this.#runtime.now();
+    this.records.open(node, isInRoutingTable);
     const isExpected = !isInRoutingTable && this.#hasJustLeft(node, now);
     if (stillCountsAfter(error) && !isExpected) this.#startOrExtendSilence(node, now, isInRoutingTable);
     else if (!this.isGone(node)) this.markGone(node, now);
@@ -128,7 +105,7 @@ export class Liveness {
 
   /** Silence does not undo a goodbye. Later, or at another address, the id may belong to a new process. */
   #hasJustLeft(node: EncodedContact, now: number): boolean {
-    const record = this.#records.get(node.id);
+    const record = this.records.get(node);
     if (record?.state !== 'gone' || record.leftAt === undefined) return false;
     return now - record.leftAt < times.silentNodeMs && haveSameAddresses(record.node, node);
   }
@@ -136,7 +113,7 @@ export class Liveness {
   #startOrExtendSilence(node: EncodedContact, now: number, isInRoutingTable: boolean): void {
     const silence = this.#silenceOf(node);
     const isOngoing = silence !== undefined && now - silence.lastFailureAt < MAX_GAP_BETWEEN_FAILURES_MS;
-    this.#setState(node, {
+    this.#setSilence(node, {
       since: isOngoing ? silence.since : now,
       lastFailureAt: now,
       wasInRoutingTable: isInRoutingTable || (isOngoing && silence.wasInRoutingTable),
@@ -151,13 +128,13 @@ export class Liveness {
   /** Lets the silence of an unresponsive node count only from `time`, because another node still hears from it. */
   postponeSilence(node: EncodedContact, time: number): void {
     const silence = this.#silenceOf(node);
-    if (silence !== undefined && time > silence.since) this.#setState(node, { ...silence, since: time });
+    if (silence !== undefined && time > silence.since) this.#setSilence(node, { ...silence, since: time });
   }
 
   /** Records that other nodes or the application report a node in our routing table as unresponsive. */
   recordReportedSilence(node: EncodedContact): void {
     const now = this.#runtime.now();
-    this.#setState(node, { since: now, lastFailureAt: now, wasInRoutingTable: true });
+    this.#setSilence(node, { since: now, lastFailureAt: now, wasInRoutingTable: true });
   }
 
   /**
@@ -165,8 +142,8 @@ export class Liveness {
    * @param refusedAt When a request to the node failed. Omit it if there is better evidence: the node said that
    *   it is closing, or another node has taken its address.
    */
-  markGone({ id }: EncodedContact, refusedAt?: number): void {
-    const record = this.#records.get(id);
+  markGone(node: EncodedContact, refusedAt?: number): void {
+    const record = this.records.get(node);
     if (record === undefined) return;
     record.state = 'gone';
     record.refusedAt = refusedAt;
@@ -175,34 +152,72 @@ export class Liveness {
 
   /** Records that a node has said goodbye or lost its address, so that the next failed request starts no silence. */
   recordDeparture(node: EncodedContact): void {
-    // A wave of goodbyes must not evict the records of silent nodes.
-    const hasRoom = this.#records.size < limits.silentHosts / 2;
-    const record = this.#records.get(node.id);
-    if (record === undefined ? hasRoom && node.addresses.length > 0 : record.expiresAt !== undefined) {
-      const expiresAt = this.#runtime.now() + times.silentNodeMs;
-      this.#records.set(node.id, { node, reachedAt: Number.NEGATIVE_INFINITY, state: 'gone', expiresAt });
-    }
+    // Several client-only processes can share an id, and nothing tells them apart.
+    if (node.addresses.length > 0) this.records.open(node).node = node;
     this.markGone(node);
+  }
+
+  /** Records a departure, and makes lookups skip the node for as long as others may still list it. */
+  recordGoodbye(node: EncodedContact): void {
+    this.recordDeparture(node);
+    const [record, since] = [this.records.get(node), this.#runtime.now()];
+    if (record)
+      record.quarantine = { failureCount: 1, since, until: since + limits.goodbyeMs, contact: node };
+  }
+
+  /** Makes lookups skip a node that has just failed. */
+  quarantine(node: EncodedContact): void {
+    if (!this.isSilentOrGone(node)) this.recordReportedSilence(node);
+    const record = this.records.open(node);
+    record.quarantine = quarantineAfter(record.quarantine, node, this.#runtime.now(), {
+      maxMs: limits.nodeQuarantineMs,
+    });
+  }
+
+  /** Extends a running quarantine, if the node has failed at the addresses at which the caller already probes it. */
+  prolongQuarantine(id: ContactId, probed: EncodedContact, ms: number): void {
+    const [record, now] = [this.records.get({ id }), this.#runtime.now()];
+    if (!record?.quarantine?.contact || now >= record.quarantine.until) return;
+    if (haveSameAddresses(record.quarantine.contact, probed))
+      record.quarantine = { ...record.quarantine, until: Math.max(record.quarantine.until, now + ms) };
+  }
+
+  /** Whether lookups skip the node. If a contact is given, the node must have failed under exactly that one. */
+  isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
+    const quarantine = this.records.get({ id })?.quarantine;
+    return quarantine !== undefined && covers(quarantine, contact, this.#runtime.now());
+  }
+
+  quarantinedNodes(): readonly EncodedContact[] {
+    const now = this.#runtime.now();
+    return this.records
+      .all()
+      .flatMap(({ quarantine }) => (quarantine?.contact && now < quarantine.until ? quarantine.contact : []));
   }
 
   dropExpired(): void {
     const now = this.#runtime.now();
-    for (const [id, { expiresAt }] of this.#records)
-      if (expiresAt !== undefined && expiresAt <= now) this.#records.delete(id);
+    this.records.dropPassing(({ node, state }) =>
+      isSilent(state)
+        ? now - state.lastFailureAt >= STALE_SILENCE_MS
+        : !this.isQuarantined(node.id) && !this.#hasJustLeft(node, now),
+    );
   }
 
-  /** Records that a node has entered the routing table. If it was gone, a new process has its id. */
+  /** Records that a node has answered at its address. If it was gone, a new process has its id. */
   recordArrival(node: EncodedContact): void {
-    const record = this.#records.get(node.id);
-    if (record?.state === 'gone') record.state = 'responsive';
+    const record = this.records.get(node);
+    if (record === undefined) return;
+    record.quarantine = undefined;
+    if (record.state === 'gone') record.state = 'responsive';
   }
 
   isSilent(node: EncodedContact): boolean {
     return this.#silenceOf(node) !== undefined;
   }
 
-  isGone({ id }: EncodedContact): boolean {
-    return this.#records.get(id)?.state === 'gone';
+  isGone(node: EncodedContact): boolean {
+    return this.records.get(node)?.state === 'gone';
   }
 
   isSilentOrGone(node: EncodedContact): boolean {
@@ -211,13 +226,13 @@ export class Liveness {
 
   /** Whether the node has said goodbye, or another node has taken its address. No firewall looks like that. */
   hasDeparted(node: EncodedContact): boolean {
-    return this.isGone(node) && this.#records.get(node.id)?.leftAt !== undefined;
+    return this.isGone(node) && this.records.get(node)?.leftAt !== undefined;
   }
 
   /** Whether the node has certainly left, and is not merely cut off from us. */
   isSurelyGone(node: EncodedContact): boolean {
     if (!this.isGone(node)) return false;
-    const refusedAt = this.#records.get(node.id)?.refusedAt;
+    const refusedAt = this.records.get(node)?.refusedAt;
     const hasOtherEvidence = refusedAt === undefined;
     // A refused connection could be a firewall blocking everything. So we trust it only once some node has
     // responded since, which rules that out.
@@ -228,8 +243,8 @@ export class Liveness {
    * When we sent the latest request that the node responded to. -Infinity if none has been recorded.
    * Responses are recorded only for tracked nodes.
    */
-  reachedAt({ id }: EncodedContact): number {
-    return this.#records.get(id)?.reachedAt ?? Number.NEGATIVE_INFINITY;
+  reachedAt(node: EncodedContact): number {
+    return this.records.get(node)?.reachedAt ?? Number.NEGATIVE_INFINITY;
   }
 
   /** Whether the node has been unresponsive for so long that finds and claims no longer count it. */
@@ -245,7 +260,7 @@ export class Liveness {
   recentlySilentNodes(lookupNodes: readonly EncodedContact[] = []): readonly EncodedContact[] {
     const silentNodes: EncodedContact[] = [];
     let lookupIds: ReadonlySet<ContactId> | undefined;
-    for (const { node, state } of this.#records.values()) {
+    for (const { node, state } of this.records.all()) {
       if (!isSilent(state) || this.isSilentTooLong(node)) continue;
       lookupIds ??= new Set(lookupNodes.map(({ id }) => id));
       // A node from outside the routing table may be fake, so it affects only the lookups that were told of it.
@@ -257,17 +272,25 @@ export class Liveness {
   /** The nodes that have lately failed to respond, including those that no longer count as holders. */
   allSilentNodes(): readonly EncodedContact[] {
     const since = this.#runtime.now() - STALE_SILENCE_MS;
-    return [...this.#records.values()]
+    return this.records
+      .all()
       .filter(({ state }) => isSilent(state) && state.lastFailureAt > since)
       .map(({ node }) => node);
   }
 
-  #silenceOf({ id }: EncodedContact): Silence | undefined {
-    const state = this.#records.get(id)?.state;
+  /** The nodes that the routing table has dropped without a goodbye, at or after `time`. */
+  nodesLostSince(time: number): readonly EncodedContact[] {
+    return this.records.all().flatMap(({ loss }) => (loss && loss.at >= time ? loss.contact : []));
+  }
+
+  #silenceOf(node: EncodedContact): Silence | undefined {
+    const state = this.records.get(node)?.state;
     return isSilent(state) ? state : undefined;
   }
 
-  #setState(node: EncodedContact, state: NodeRecord['state']): void {
-    this.#records.set(node.id, { node, reachedAt: this.reachedAt(node), state });
+  #setSilence(node: EncodedContact, silence: Silence): void {
+    const record = this.records.open(node, silence.wasInRoutingTable);
+    record.node = node;
+    record.state = silence;
   }
 }

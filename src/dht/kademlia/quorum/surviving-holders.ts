@@ -10,11 +10,11 @@ import type { Key } from '../../../base/id/key.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { times } from '../../times.js';
-import type { LostNodes } from '../routing/lost-nodes.js';
+import type { Liveness } from '../liveness/liveness.js';
 
 export interface SurvivingHoldersDeps {
   readonly options: { readonly replicas: number };
-  readonly routing: { readonly lostNodes: Pick<LostNodes, 'contactsLostSince'> };
+  readonly liveness: Pick<Liveness, 'nodesLostSince'>;
 }
 
 /** What a search or a ballot has learned about the nodes near its key. */
@@ -29,12 +29,12 @@ interface Responses {
 
 /** Whether each of the key's holders has just crashed or has not responded, and one of them may still be running. */
 export function areSurvivorsSilent(
-  { options, routing }: SurvivingHoldersDeps,
+  { options, liveness }: SurvivingHoldersDeps,
   key: Key,
   { startedAt, responsive, silent, gone }: Responses,
 ): boolean {
   if (silent.length === 0) return false;
-  const crashed = [...routing.lostNodes.contactsLostSince(startedAt - times.silentNodeMs), ...gone];
+  const crashed = [...liveness.nodesLostSince(startedAt - times.silentNodeMs), ...gone];
   // A node that has taken a crashed one's address has started after the crash, so it is no survivor.
   const survivors = responsive.filter(
     (node) => !crashed.some((old) => old.id !== node.id && haveSameAddresses(old, node)),

@@ -4,6 +4,7 @@ import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { Key } from '../../../base/id/key.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Liveness } from '../liveness/liveness.js';
 import type { RoutingTableOptions } from './routing-table.js';
 
 export interface RoutingDeps extends RoutingTableOptions {
@@ -11,6 +12,7 @@ export interface RoutingDeps extends RoutingTableOptions {
   readonly replicas?: number;
   readonly runtime: Runtime;
   readonly alarms: Alarms;
+  readonly liveness: Liveness;
   /** The memory budget for caching nodes that are not in the routing table. */
   readonly hintBytes: number;
   /** Default `limits.refreshMs`. */

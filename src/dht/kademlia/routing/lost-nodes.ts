@@ -1,15 +1,15 @@
 // The nodes that have left the routing table without a goodbye. They may be behind a partition, so they are
-// probed until they answer again.
+// probed until they answer again. A loss is part of the peer's record.
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Alarm } from '../../../base/runtime/alarms.js';
-import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { jittered } from '../../../base/runtime/random.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Loss, PeerRecords } from '../liveness/peer-records.js';
 import type { RoutingDeps } from './deps.js';
 
-export interface LostNodesDeps extends Pick<RoutingDeps, 'runtime' | 'alarms'> {
+export interface LostNodesDeps extends Pick<RoutingDeps, 'runtime' | 'alarms' | 'liveness'> {
   /** Whether this node is one of the few that should probe the lost node. */
   readonly shouldProbe: (contact: EncodedContact, wasLostRecently: boolean) => boolean;
   readonly probe: (contact: EncodedContact) => void;
@@ -24,68 +24,64 @@ const RECENT_LOSS_MS = 180_000;
 /** The most probes in one round, for recently lost nodes and for older ones. */
 const PROBES_PER_ROUND = { recent: 3, older: 1 };
 
-interface LostNode {
-  readonly contact: EncodedContact;
-  readonly lostAt: number;
-  probeCount: number;
-}
-
 export class LostNodes {
   readonly #deps: LostNodesDeps;
-  readonly #nodes = new LatestMap<ContactId, LostNode>(limits.lostNodes);
-  readonly #returnedAt = new LatestMap<ContactId, number>(limits.lostNodes);
-  /** Crashed nodes whose addresses have new owners. They are not probed. */
-  readonly #replaced = new LatestMap<ContactId, Omit<LostNode, 'probeCount'>>(limits.lostNodes);
+  readonly #records: PeerRecords;
   #alarm: Alarm | undefined;
   #hasProbedAllThisRound = false;
 
   constructor(deps: LostNodesDeps) {
     this.#deps = deps;
+    this.#records = deps.liveness.records;
   }
 
   get size(): number {
-    return this.#nodes.size;
+    return this.#newestFirst().length;
   }
 
-  has({ id }: EncodedContact): boolean {
-    return this.#nodes.has(id);
+  has(node: EncodedContact): boolean {
+    return this.#records.get(node)?.loss?.mayReturn === true;
   }
 
   contacts(): EncodedContact[] {
-    return Array.from(this.#nodes.values(), ({ contact }) => contact);
-  }
-
-  contactsLostSince(time: number): EncodedContact[] {
-    const nodes = [...this.#nodes.values(), ...this.#replaced.values()];
-    return nodes.flatMap(({ contact, lostAt }) => (lostAt >= time ? contact : []));
+    return this.#newestFirst().map(({ contact }) => contact);
   }
 
   /** The nodes that were lost, and have responded again at or after `time`. */
   idsReturnedSince(time: number): ContactId[] {
-    return [...this.#returnedAt].flatMap(([id, at]) => (at >= time ? id : []));
+    return this.#records
+      .all()
+      .flatMap(({ node, returnedAt = -Infinity }) => (returnedAt >= time ? node.id : []));
   }
 
   add(contact: EncodedContact): void {
-    this.#nodes.set(contact.id, { contact, lostAt: this.#deps.runtime.now(), probeCount: 0 });
+    this.#records.open(contact, true).loss = {
+      contact,
+      at: this.#deps.runtime.now(),
+      mayReturn: true,
+      probeCount: 0,
+    };
+    for (const oldest of this.contacts().slice(limits.lostNodes)) this.forget(oldest);
     this.#alarm ??= this.#scheduleRound();
   }
 
   /** Stops probing a node whose address has a new owner. Unless it had said goodbye, it has crashed. */
   onReplaced(contact: EncodedContact, isInTable: boolean): void {
-    const lostAt = isInTable ? this.#deps.runtime.now() : this.#nodes.get(contact.id)?.lostAt;
-    if (lostAt !== undefined) this.#replaced.set(contact.id, { contact, lostAt });
-    this.forget(contact);
+    const at = isInTable ? this.#deps.runtime.now() : this.#records.get(contact)?.loss?.at;
+    if (at !== undefined)
+      this.#records.open(contact, true).loss = { contact, at, mayReturn: false, probeCount: 0 };
   }
 
-  /** Forgets a node that is not expected to return. */
-  forget({ id }: EncodedContact): void {
-    this.#nodes.delete(id);
+  /** Stops waiting for the node's return. */
+  forget(node: EncodedContact): void {
+    if (this.has(node)) this.#records.open(node).loss = undefined;
   }
 
   /** Called when any node has responded. Does nothing unless the node had been lost. */
   recordResponse(node: EncodedContact): void {
-    if (!this.#nodes.delete(node.id)) return;
-    this.#returnedAt.set(node.id, this.#deps.runtime.now());
+    if (!this.has(node)) return;
+    this.forget(node);
+    this.#records.open(node).returnedAt = this.#deps.runtime.now();
     this.#deps.onNodeReturned(node);
     if (this.#hasProbedAllThisRound) return;
     this.#hasProbedAllThisRound = true;
@@ -112,7 +108,7 @@ export class LostNodes {
     const probesLeft = { ...PROBES_PER_ROUND };
     const leastProbedFirst = this.#newestFirst().sort((a, b) => a.probeCount - b.probeCount);
     for (const node of leastProbedFirst) {
-      const lostForMs = runtime.now() - node.lostAt;
+      const lostForMs = runtime.now() - node.at;
       if (lostForMs > limits.lostMs) {
         this.forget(node.contact);
         continue;
@@ -126,7 +122,8 @@ export class LostNodes {
     }
   }
 
-  #newestFirst(): LostNode[] {
-    return [...this.#nodes.values()].reverse();
+  #newestFirst(): Loss[] {
+    const losses = this.#records.all().flatMap(({ loss }) => (loss?.mayReturn ? loss : []));
+    return losses.reverse().sort((a, b) => b.at - a.at);
   }
 }

@@ -1,4 +1,4 @@
-// The nodes that we know: the routing table, the replacement cache, the hints and the quarantine.
+// The nodes that we know: the routing table, the replacement cache and the hints.
 // `node-checks.ts` tests their liveness, `lost-nodes.ts` waits for their return, and `filler.ts` finds more.
 
 import { isPage } from '#platform';
@@ -57,9 +57,7 @@ export class Routing implements CheckedTable {
   readonly #table: RoutingTable;
   readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
-  /** The nodes that lookups skip. Each must be silent or gone: see the invariant in `liveness.ts`. */
-  readonly #quarantine = new Quarantine(undefined, limits.nodeQuarantineMs);
-  /** Such a failure is no silence, since any peer can name an address. It delays the next check, but lookups still ask. */
+  /** A failed address check is no silence, since any peer can name an address. It delays the next check, but lookups still ask. */
   readonly #failedAddressChecks = new Quarantine(undefined, limits.nodeQuarantineMs);
   // The node that last responded at each address. This detects a process that restarts with a new id.
   readonly #lastNodeByAddress = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(
@@ -107,7 +105,7 @@ export class Routing implements CheckedTable {
     return this.#table.size;
   }
 
-  get lostNodes(): Pick<LostNodes, 'contacts' | 'contactsLostSince' | 'idsReturnedSince'> {
+  get lostNodes(): Pick<LostNodes, 'contacts' | 'idsReturnedSince'> {
     return this.#lostNodes;
   }
 
@@ -141,7 +139,7 @@ export class Routing implements CheckedTable {
   /** Adds a node that has proved its id and answered at its address. `contact` comes from the node itself. */
   add(contact: EncodedContact): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
-    this.#quarantine.clear(contact.id);
+    this.#deps.liveness.recordArrival(contact);
     this.#failedAddressChecks.clear(contact.id);
     this.#lastResponseAt = this.#deps.runtime.now();
     const outcome = this.#table.add(contact, this.#lastResponseAt);
@@ -256,17 +254,16 @@ export class Routing implements CheckedTable {
     if (hintBytes === 0 || this.#isClosed) return;
     const now = runtime.now();
     for (const contact of contacts)
-      if (!equalBytes(contact.key, own) && !this.#quarantine.hasContact(contact, now))
+      if (!equalBytes(contact.key, own) && !this.isQuarantined(contact.id, contact))
         this.#hints.addUnverified(contact, referrerKey, now);
   }
 
-  /** Records a response, which ends the node's quarantine and resets the failure count of its table entry. */
+  /** Records a response, which resets the failure count of the node's table entry. */
   recordResponse(contact: EncodedContact): void {
     const entry = this.#table.getByKey(contact.key);
     const hasRecovered = entry !== undefined && entry.failures > 0;
     if (hasRecovered) this.#cachedNetworkSize = undefined;
     this.#lastResponseAt = this.#deps.runtime.now();
-    this.#quarantine.clear(contact.id);
     if (!this.#isClosed) this.#table.recordResponse(contact, this.#lastResponseAt);
   }
 
@@ -275,7 +272,7 @@ export class Routing implements CheckedTable {
     if (this.#isClosed) return;
     const now = this.#deps.runtime.now();
     this.#lastFailureAt = now;
-    this.#quarantine.recordFailure(contact.id, now, contact);
+    this.#deps.liveness.quarantine(contact);
     this.#hints.forget(contact.key);
     const entry = this.#table.getByKey(contact.key);
     // A failure at one address says nothing about a table entry that has the node at another address.
@@ -353,18 +350,11 @@ export class Routing implements CheckedTable {
     if (this.#isClosed) return;
     this.#checks.cancelQueued(contact);
     if (this.hasOtherAddress(contact)) return;
-    this.#quarantineClosedNode(contact);
+    this.#deps.liveness.recordGoodbye(contact);
     this.#filler?.forget(contact);
     this.#forgetNode(contact);
     if (this.size < FEW_ENTRIES) this.#askNeighboursForMoreNodes();
     this.#deps.events.onReplaced(contact);
-  }
-
-  /** Makes lookups skip a closed node for as long as other nodes may still list it. */
-  #quarantineClosedNode(contact: EncodedContact): void {
-    // A request that failed as the node closed may have started a shorter quarantine, so clear that first.
-    this.#quarantine.clear(contact.id);
-    this.#quarantine.recordFailure(contact.id, this.#deps.runtime.now(), contact, limits.goodbyeMs);
   }
 
   /** Removes a node that is not expected to return. */
@@ -401,15 +391,10 @@ export class Routing implements CheckedTable {
       this.#lostNodes.add(contact);
   }
 
-  /** Makes lookups skip a failed node for longer, because the caller already pings it to see if it returns. */
-  prolongQuarantine(id: ContactId, probedContact: EncodedContact, quarantineMs: number): void {
-    const now = this.#deps.runtime.now();
-    this.#quarantine.prolong(id, probedContact, now, now + quarantineMs);
-  }
-
   /** Whether the node has failed or said goodbye at or after `time`. */
   isLostSince({ id }: EncodedContact, time: number): boolean {
-    return this.#quarantine.beganSince(id, time) || this.#failedAddressChecks.beganSince(id, time);
+    const quarantinedAt = this.#deps.liveness.records.get({ id })?.quarantine?.since ?? -Infinity;
+    return quarantinedAt >= time || this.#failedAddressChecks.beganSince(id, time);
   }
 
   /**
@@ -417,18 +402,13 @@ export class Routing implements CheckedTable {
    * @param contact If given, the node must have failed under exactly this contact.
    */
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
-    const now = this.#deps.runtime.now();
-    return contact === undefined ? this.#quarantine.has(id, now) : this.#quarantine.hasContact(contact, now);
+    return this.#deps.liveness.isQuarantined(id, contact);
   }
 
   /** Whether the contact is quarantined or has just failed its address check, so that it is not worth a check now. */
   hasJustFailed(contact: EncodedContact): boolean {
     const now = this.#deps.runtime.now();
-    return this.#quarantine.hasContact(contact, now) || this.#failedAddressChecks.hasContact(contact, now);
-  }
-
-  quarantinedNodes(): readonly EncodedContact[] {
-    return this.#quarantine.contacts(this.#deps.runtime.now());
+    return this.isQuarantined(contact.id, contact) || this.#failedAddressChecks.hasContact(contact, now);
   }
 
   /**
@@ -556,7 +536,7 @@ export class Routing implements CheckedTable {
     return {
       table: this.#table.size,
       replacements: this.#replacements.size,
-      quarantine: this.#quarantine.size + this.#failedAddressChecks.size,
+      quarantine: this.#deps.liveness.quarantinedNodes().length + this.#failedAddressChecks.size,
       verifications: this.#checks.size,
       lost: this.#lostNodes.size,
       hints: this.#hints.size,

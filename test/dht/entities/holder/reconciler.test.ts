@@ -46,10 +46,10 @@ function holderAt(own: number, { hosts = [7], joined = [], departed = [], fetchi
     options: { runtime, replicas: 3 },
     alarms: new Alarms(runtime),
     self: { contact: nodeAt(own), transportNames: new Set(['memory']) },
+    liveness: { quarantinedNodes: () => [] },
     routing: {
       size: table.size,
       closest: (_key: unknown, count: number) => [...table].slice(0, count),
-      quarantinedNodes: () => [],
       storedContactOf: (node: EncodedContact) => (table.has(node) ? node : undefined),
     },
     contacts: {
@@ -165,10 +165,10 @@ describe('the pass after a departure', () => {
       options: { runtime, replicas: REPLICAS },
       alarms: new Alarms(runtime),
       self: { contact: own, transportNames: new Set(['memory']) },
+      liveness: { quarantinedNodes: () => [] },
       routing: {
         size: count - 2,
         closest: (key: Key, most: number) => closestOf(key, group.slice(1, -1), most),
-        quarantinedNodes: () => [],
         storedContactOf: () => undefined,
       },
       contacts: { held, registrations: new LocalRegistrations(() => 0) },

@@ -7,6 +7,7 @@ import { addressesOf } from '../../../../src/base/wire/addresses.js';
 import { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
 import { Arbitration } from '../../../../src/dht/arbitration/arbitrate.js';
 import { arbitrateNode } from '../../../../src/dht/arbitration/node-conflicts.js';
+import { Liveness } from '../../../../src/dht/kademlia/liveness/liveness.js';
 import type { RoutingDeps, RoutingPeers } from '../../../../src/dht/kademlia/routing/deps.js';
 import { Routing } from '../../../../src/dht/kademlia/routing/routing.js';
 import { VirtualRuntime } from '../../../../src/testing/virtual-runtime.js';
@@ -26,6 +27,7 @@ interface TableOptions extends Partial<Omit<RoutingDeps, 'peers'>> {
 
 class Table {
   readonly runtime = new VirtualRuntime();
+  readonly liveness = new Liveness(this.runtime);
   readonly pings = pingRecorder();
   readonly addressPings = pingRecorder();
   /** The nodes that an asked node names. All of them answer. */
@@ -40,6 +42,7 @@ class Table {
     this.routing = new Routing({
       own,
       k: 3,
+      liveness: this.liveness,
       runtime: this.runtime,
       alarms: new Alarms(this.runtime),
       arbitrate: (_incumbent, candidate) => candidate,
@@ -510,10 +513,10 @@ describe('Routing', () => {
   });
 
   it('ends a quarantine at any response, also of a node outside the table', () => {
-    const { routing } = new Table();
+    const { liveness, routing } = new Table();
     const a = encodedNodeOf('a');
     routing.recordFailure(a);
-    routing.recordResponse(a);
+    liveness.recordResponse(a, 0);
     expect(routing.isQuarantined(a.id)).to.equal(false);
   });
 
