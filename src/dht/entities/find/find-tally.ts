@@ -192,22 +192,15 @@ export class FindTally {
   }
 
   /**
-   * Counts the holders on one transport by their responses.
-   * @param silentNodes Unresponsive nodes. They still count as holders if they are close enough to the id.
+   * Counts the holders by their responses.
    * @param lostNodes The nodes that failed or left during the search.
    */
-  countHolders(
-    silentNodes: readonly EncodedContact[],
-    lostNodes: readonly EncodedContact[],
-    transport: string,
-  ): HolderCounts {
-    const hasTransport = (node: EncodedContact) => addressesOf(node).some(({ type }) => type === transport);
-    const holders = this.#holdersAmong([...this.respondingNodes(), ...silentNodes].filter(hasTransport));
+  countHolders(holders: readonly EncodedContact[], lostNodes: readonly EncodedContact[]): HolderCounts {
     const answers = holders.map(({ id }) => this.#answers.get(id) ?? this.#answers.get(bridgeKeyOf(id)));
     return {
       count: answers.length,
       unanswered: answers.filter((answer) => answer === undefined).length,
-      replaced: this.#countReplacedHolders(holders, lostNodes.filter(hasTransport)),
+      replaced: this.#countReplacedHolders(holders, lostNodes),
       withSilentCopy: answers.filter((answer) => answer?.copy?.silent === 'host').length,
       joiningOrClosing: answers.filter((answer) => answer?.doubt === 'joiningOrClosing').length,
       startedWithoutCopies: answers.filter((answer) => answer?.doubt === 'startedWithoutCopies').length,
@@ -217,22 +210,12 @@ export class FindTally {
   /** How many nodes were holders when the search began, and are not holders now. */
   #countReplacedHolders(holders: readonly EncodedContact[], lostNodes: readonly EncodedContact[]): number {
     if (lostNodes.length === 0) return 0;
-    const holdersAtStart = this.#holdersAmong([...holders, ...lostNodes]);
+    const holdersAtStart = closestOf(this.#options.key, [...holders, ...lostNodes], this.#options.replicas);
     return holdersAtStart.filter((node) => !holders.some(({ id }) => id === node.id)).length;
   }
 
-  /** Those of `silentNodes` that are close enough to be holders, and have not responded to this search. */
-  unansweredHolders(silentNodes: readonly EncodedContact[]): readonly EncodedContact[] {
-    const holders = this.#holdersAmong([...this.respondingNodes(), ...silentNodes]);
-    return holders.filter(({ id }) => !this.#answers.has(id));
-  }
-
-  respondingNodes(): EncodedContact[] {
-    return [...this.#answers.values()].map(({ node }) => node);
-  }
-
-  #holdersAmong(nodes: readonly EncodedContact[]): readonly EncodedContact[] {
-    return closestOf(this.#options.key, nodes, this.#options.replicas);
+  hasAnswerOf({ id }: EncodedContact): boolean {
+    return this.#answers.has(id);
   }
 
   /**

@@ -42,21 +42,19 @@
 // long as half of the holders have it, unless the caller passes `alive` or has reported it as unreachable.
 
 import { DisgoverError } from '../../../base/errors.js';
-import { closestOf } from '../../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
-import { type Key, keyOf } from '../../../base/id/key.js';
+import { keyOf } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable, withTimeout } from '../../../base/runtime/abort.js';
 import { Semaphore } from '../../../base/runtime/semaphore.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import { stillCountsAfter } from '../../kademlia/liveness/liveness.js';
 import type { Quarantine } from '../../kademlia/liveness/quarantine.js';
 import { isIncompleteLookup, type RunOptions } from '../../kademlia/lookup/lookup-runner.js';
 import { ONLY_IF_NOT_FOUND } from '../../kademlia/lookup/on-behalf.js';
 import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
 import { type LookupOutcome, type LookupStep, stepOf } from '../../kademlia/lookup/trace.js';
-import { areSurvivorsSilent } from '../../kademlia/quorum/surviving-holders.js';
+import { RollCall } from '../../kademlia/quorum/roll-call.js';
 import { type Copy, isConfirmedSince, unconfirmedCopy } from '../contacts/copy.js';
 import type { WatchedValue, WatchHooks } from '../hooks.js';
 import { AnsweredCopies } from './answered-copies.js';
@@ -65,6 +63,9 @@ import { keyOfRead, type Read, type ReadOptions, readForRetry, readOf } from './
 import { idMayExistError, Search, type SearchDeps, type SearchLimits } from './search.js';
 import { SingleFlight } from './single-flight.js';
 import { type SearchContext, verdictOf } from './verdict.js';
+
+/** `isIncomplete`: the search could not ask some nodes, which may have a better contact. */
+export type FoundCopy = Copy & { readonly isIncomplete?: true };
 
 export interface FinderDeps extends SearchDeps {
   readonly admission?: { appliesTo(id: ContactId): boolean } | undefined;
@@ -84,7 +85,7 @@ const NEXT_SEARCH_MS = 20;
 
 export class Finder {
   readonly #deps: FinderDeps;
-  readonly #searches = new SingleFlight<Copy | undefined>();
+  readonly #searches = new SingleFlight<FoundCopy | undefined>();
   readonly #searchSlots = new Semaphore(limits.searches, limits.searchesQueued, 'finds');
 
   constructor(deps: FinderDeps) {
@@ -199,7 +200,7 @@ export class Finder {
   }
 
   /** Finds the id in the cache, or else by a search of the network. @throws as `Disgover.find`. */
-  async findCopy(id: ContactId, options: ReadOptions): Promise<Copy | undefined> {
+  async findCopy(id: ContactId, options: ReadOptions): Promise<FoundCopy | undefined> {
     options.signal?.throwIfAborted();
     const { contacts, self, unreachable } = this.#deps;
     if (id === self.contact.id) return contacts.ownCopy(id);
@@ -233,7 +234,7 @@ export class Finder {
     read: Read,
     options: ReadOptions,
     calledAt: number,
-  ): Promise<Copy | undefined> {
+  ): Promise<FoundCopy | undefined> {
     const { runtime } = this.#deps.options;
     const { timeoutMs = limits.lookupMs } = options;
     const key = this.#searchKey(id, read, timeoutMs);
@@ -295,14 +296,15 @@ export class Finder {
       runOptions,
       (step) => trustedCopyIn(step, copies) !== undefined,
     );
-    // At most one entry for each request.
-    const pastSteps: QueryStep[] = [];
+    const { self } = this.#deps;
+    const rollCall = new RollCall(this.#deps, key);
+    if (!self.isClientOnly) rollCall.record(self.contact, 'answered');
     try {
       for (let next = await steps.next(); ; next = await steps.next()) {
-        if (next.value === 'closest') this.#checkHoldersAnswered(key, pastSteps, startedAt);
+        if (next.value === 'closest') checkHoldersAnswered(rollCall);
         // The cast is safe: a lookup that no node answers throws, instead of returning 'no-nodes'.
         if (next.done) return (next.value ?? 'found') as LookupOutcome;
-        pastSteps.push(next.value);
+        rollCall.recordStep(next.value);
         yield stepOf(next.value, key, trustedCopyIn(next.value, copies)?.contact.contact);
       }
     } finally {
@@ -311,30 +313,8 @@ export class Finder {
     }
   }
 
-  /** A lookup skips the nodes that have failed earlier, so its steps alone do not show that they are missing. */
-  #checkHoldersAnswered(key: Key, steps: readonly QueryStep[], startedAt: number): void {
-    const { self, liveness, options } = this.#deps;
-    const responses = steps.filter((step) => step.type === 'answered');
-    const silent = liveness.recentlySilentNodes(responses.flatMap(({ nodes }) => nodes.contacts));
-    const responsive = [
-      ...responses.map(({ peer }) => peer.contact),
-      ...(self.isClientOnly ? [] : [self.contact]),
-    ];
-    const holders = closestOf(key, [...responsive, ...silent], options.replicas);
-    const missing = holders.filter((node) => silent.includes(node));
-    if (missing.length > holders.length / 2)
-      throw idMayExistError(
-        `most of the closest nodes do not answer: ${missing.map(placeTextOf).join(', ')}`,
-      );
-    const gone = steps.flatMap((step) =>
-      step.type === 'failed' && !stillCountsAfter(step.error) ? step.peer.contact : [],
-    );
-    if (areSurvivorsSilent(this.#deps, key, { startedAt, responsive, silent, gone }))
-      throw idMayExistError('its holders have crashed or do not answer');
-  }
-
   /** Runs a search, repeats it for as long as the verdict demands, and caches the result. */
-  async #search(id: ContactId, read: Read, limits: SearchLimits): Promise<Copy | undefined> {
+  async #search(id: ContactId, read: Read, limits: SearchLimits): Promise<FoundCopy | undefined> {
     const stampAtStart = this.#ownRegistrationStamp(id);
     const search = new Search(this.#deps, id, read, limits);
     const findings = await search.collect();
@@ -354,7 +334,8 @@ export class Finder {
       verdict.type === 'found' ? await this.#arbitrateWithCached(verdict.value, read, search) : undefined;
     // Do not cache the value if our own registration changed during the search.
     if (this.#ownRegistrationStamp(id) !== stampAtStart) return value;
-    return this.#filterAndCache(id, value, read, search);
+    const result = this.#filterAndCache(id, value, read, search);
+    return result && search.isIncomplete ? { ...result, isIncomplete: true } : result;
   }
 
   #needsFreshConfirmation(found: Copy, { freshness }: Read, search: Search): boolean {
@@ -448,6 +429,14 @@ export class Finder {
   #isReportedUnreachable(contact: EncodedContact): boolean {
     return this.#deps.unreachable.hasContact(contact, this.#deps.options.runtime.now());
   }
+}
+
+/** A lookup skips the nodes that have failed earlier, so its steps alone do not show that they are missing. */
+function checkHoldersAnswered(rollCall: RollCall): void {
+  const missing = rollCall.missingHolders();
+  if (missing.length > rollCall.holders().length / 2)
+    throw idMayExistError(`most of the closest nodes do not answer: ${missing.map(placeTextOf).join(', ')}`);
+  if (rollCall.areSurvivorsSilent()) throw idMayExistError('its holders have crashed or do not answer');
 }
 
 function isStricterThanDefault({ fresh, agree = 1, maxAgeMs = limits.cacheMs }: ReadOptions): boolean {

@@ -11,7 +11,7 @@ import type { Alarms } from '../../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Freshness, Nodes, Unsure } from '../../../base/wire/messages.js';
 import type { OutOfReach } from '../../kademlia/bridges/out-of-reach.js';
-import { type Liveness, stillCountsAfter } from '../../kademlia/liveness/liveness.js';
+import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import type { LookupEnd } from '../../kademlia/lookup/lookup.js';
 import {
   isIncompleteLookup,
@@ -20,7 +20,7 @@ import {
 } from '../../kademlia/lookup/lookup-runner.js';
 import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
 import type { Quorum } from '../../kademlia/quorum/quorum.js';
-import { areSurvivorsSilent } from '../../kademlia/quorum/surviving-holders.js';
+import { RollCall } from '../../kademlia/quorum/roll-call.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { OwnNode } from '../../own-node.js';
 import { isLegacyNewcomer } from '../confirm/released.js';
@@ -94,14 +94,8 @@ export class Search {
   readonly #startedAt: number;
   readonly #key: Key;
   readonly #wasJoining: boolean;
-  // The nodes that each response listed. This array and the next two get at most one entry per request.
-  readonly #listedNodes: (readonly EncodedContact[])[] = [];
-  /** The nodes whose requests went unanswered. They may still be running. */
-  readonly #silentNodes: EncodedContact[] = [];
-  /** The nodes that have turned out to have exited. */
-  readonly #goneNodes: EncodedContact[] = [];
-  /** The nodes that were unresponsive when the lookup began. The lookup skips them even if they recover. */
-  #silentNodesAtStart: readonly EncodedContact[] = [];
+  /** Begins with the lookup. */
+  #rollCall: RollCall | undefined;
   /** Whether a node other than a holder has a copy whose host does not respond to us. */
   #hasSilentCopyAtNonHolder = false;
   /** When the latest response arrived, or else when the search began. */
@@ -128,6 +122,11 @@ export class Search {
   /** Whether a "not found" from this search may be cached. Always true if all nodes use the same transport. */
   get mayCacheMiss(): boolean {
     return this.#sides.mayCacheMiss;
+  }
+
+  /** Whether some nodes could not be asked, which may have a better contact. */
+  get isIncomplete(): boolean {
+    return this.failure !== undefined || this.#sides.hasUnsearched || !this.mayCacheMiss;
   }
 
   get leftMs(): number {
@@ -196,26 +195,32 @@ export class Search {
 
   /** Whether most of the k closest nodes answer. @throws if the time is up first. */
   askQuorum(): Promise<boolean> {
-    const silentHolders = this.#tally.unansweredHolders(this.#possiblySilentNodes());
-    const hasQuorum = this.#deps.quorum.reachesMajority(this.#key, this.#listedNodes.flat(), silentHolders);
+    const rollCall = this.#rollCall as RollCall;
+    const hasQuorum = this.#deps.quorum.reachesMajority(
+      this.#key,
+      rollCall.listed,
+      rollCall.missingHolders(),
+    );
     return this.#beforeDeadline(hasQuorum, 'the closest nodes are late');
   }
 
   /** Summarises what the search has found out. `end` is absent if the lookup was skipped, ended early or failed. */
   #summarise(value: Copy | undefined, end?: LookupEnd): Findings {
     const { contacts, quorum } = this.#deps;
+    const ending = this.#endingOf(end);
+    const rollCall = this.#completeRollCall(value);
     let holders: readonly HolderCounts[] | undefined;
     return {
       value,
       isSet: value !== undefined && contacts.values.isSet(value),
-      ending: this.#endingOf(end),
-      holders: () => (holders ??= this.#countHolders(value)),
+      ending,
+      holders: () => (holders ??= this.#countHolders(rollCall)),
       hasUnsearchedSide: this.#sides.hasUnsearched,
       hasSeenEndedCopy: this.#copies.hasSeenEndedCopy,
       hasUnconfirmedHandoff: this.#copies.hasUnconfirmedHandoff || this.#whyOwnCopiesUnsure === 'unconfirmed',
       hasSilentCopy:
         value === undefined && (this.#hasSilentCopyAtNonHolder || this.#tally.allSilentCopies.length > 0),
-      areSurvivorsSilent: value === undefined && this.#areSurvivorsSilent(),
+      areSurvivorsSilent: value === undefined && rollCall.areSurvivorsSilent(),
       isAlone: quorum.isAlone,
       wasJoining: this.#wasJoining,
     };
@@ -228,53 +233,38 @@ export class Search {
     // was only waiting for unresponsive nodes.
     const isStalled =
       this.#deps.options.runtime.now() - this.#lastResponseAt > STALL_FACTOR * this.#read.freshness.waitMs;
-    const hasAnyResponse = this.#listedNodes.length > 0;
+    const hasAnyResponse = this.#rollCall?.nodesThatAre('answered').length;
     if (isStalled) return hasAnyResponse ? 'stalled' : 'unanswered';
     // If the lookup failed with time left, it ran out of nodes before any had answered.
     return this.leftMs <= 0 ? 'timedOut' : 'unanswered';
   }
 
   /** Counts the id's holders by how they responded. Returns one entry for each of this node's transports. */
-  #countHolders(value: Copy | undefined): readonly HolderCounts[] {
+  #countHolders(rollCall: RollCall): readonly HolderCounts[] {
     const { self, routing } = this.#deps;
-    const silentNodes = this.#possiblySilentNodes(value);
-    const lostNodes = [...this.#listedNodes.flat(), ...this.#goneNodes].filter((node) =>
+    const lostNodes = [...rollCall.listed, ...rollCall.nodesThatAre('gone')].filter((node) =>
       routing.isLostSince(node, this.#startedAt),
     );
-    return [...self.transportNames].map((name) => this.#tally.countHolders(silentNodes, lostNodes, name));
-  }
-
-  #areSurvivorsSilent(): boolean {
-    return areSurvivorsSilent(this.#deps, this.#key, {
-      startedAt: this.#startedAt,
-      responsive: this.#tally.respondingNodes(),
-      silent: this.#possiblySilentNodes(),
-      gone: this.#goneNodes,
+    return [...self.transportNames].map((name) => {
+      const hasTransport = (node: EncodedContact) => node.addresses.some(({ type }) => type === name);
+      return this.#tally.countHolders(rollCall.holders(hasTransport), lostNodes.filter(hasTransport));
     });
   }
 
-  /**
-   * The nodes that may still be running, but may not have responded: they timed out, were not reached in time, or
-   * are known to be unresponsive. The tally filters out those that did respond.
-   */
-  #possiblySilentNodes(value?: Copy): readonly EncodedContact[] {
-    const { options, liveness, lookupRunner } = this.#deps;
-    const isCutShort = this.failure !== undefined;
-    const listedNodes = this.#listedNodes.flat();
-    // A lookup that was cut short may not have reached all the nodes that it knew of.
-    const unaskedNodes = isCutShort
-      ? [...listedNodes, ...lookupRunner.nearest(this.#key, options.replicas).items]
-      : [];
-    // A node that has been unresponsive for too long no longer counts as a holder.
-    const failedNodes = this.#silentNodes.filter((node) => !liveness.isSilentTooLong(node));
-    // A value from an unfinished lookup is judged more strictly: every unresponsive node counts as missing,
-    // however long it has been silent.
-    const knownSilent =
-      isCutShort && value !== undefined
-        ? liveness.allSilentNodes()
-        : liveness.recentlySilentNodes(listedNodes);
-    const skippedNodes = this.#silentNodesAtStart.filter((node) => !liveness.isGone(node));
-    return [...failedNodes, ...unaskedNodes, ...knownSilent, ...skippedNodes];
+  /** Adds this node's own answer, and the nodes that a lookup which was cut short may not have reached. */
+  #completeRollCall(value: Copy | undefined): RollCall {
+    const { self, options, liveness, lookupRunner } = this.#deps;
+    this.#rollCall ??= new RollCall(this.#deps, this.#key);
+    const rollCall = this.#rollCall;
+    if (this.#tally.hasAnswerOf(self.contact)) rollCall.record(self.contact, 'answered');
+    if (this.failure === undefined) return rollCall;
+    rollCall.recordUnreached([
+      ...rollCall.listed,
+      ...lookupRunner.nearest(this.#key, options.replicas).items,
+    ]);
+    // A value from such a lookup is judged more strictly: every unresponsive node counts, however long it has been silent.
+    if (value !== undefined) rollCall.recordUnreached(liveness.allSilentNodes());
+    return rollCall;
   }
 
   /**
@@ -294,8 +284,8 @@ export class Search {
 
   /** Runs the lookup. If it times out or no node responds, sets `failure` instead of throwing. */
   async #lookUp(): Promise<LookupEnd | undefined> {
-    const { lookupRunner, liveness } = this.#deps;
-    this.#silentNodesAtStart = liveness.recentlySilentNodes();
+    const { lookupRunner } = this.#deps;
+    this.#rollCall = new RollCall(this.#deps, this.#key);
     const { freshness, onAnswer } = this.#read;
     const watch = onAnswer === undefined ? undefined : true;
     const query = { target: { id: bytesOfContactId(this.#id) }, freshness, watch };
@@ -333,29 +323,18 @@ export class Search {
   /** Records a response or failure. Returns whether the lookup can end. */
   #onStep(step: QueryStep): boolean {
     const { onAnswer } = this.#read;
-    if (step.type === 'failed') {
-      this.#recordFailure(step);
-      return false;
-    }
+    this.#rollCall?.recordStep(step);
+    this.#sides.recordStep(step);
+    if (step.type === 'failed') return false;
     // Only a watch sets `onAnswer`, which returns true once the watch has subscribed at enough holders.
     const hasEnoughSubscriptions = onAnswer?.(step) ?? true;
     const hasEnoughCopies = this.#recordResponse(step);
     return hasEnoughCopies && hasEnoughSubscriptions && this.#sides.mayEndLookupEarly;
   }
 
-  #recordFailure(step: Extract<QueryStep, { type: 'failed' }>): void {
-    this.#sides.recordStep(step);
-    // A node that fails to search for us may merely be busy, so it counts as neither unresponsive nor gone.
-    if (step.isOnBehalf) return;
-    if (stillCountsAfter(step.error)) this.#silentNodes.push(step.peer.contact);
-    else this.#goneNodes.push(step.peer.contact);
-  }
-
   /** Counts a response. Returns whether the search now has enough copies. */
   #recordResponse(step: AnsweredStep): boolean {
     const { peer, nodes, isOnBehalf } = step;
-    this.#sides.recordStep(step);
-    this.#listedNodes.push(nodes.contacts);
     this.#lastResponseAt = this.#deps.options.runtime.now();
     const lacksCopy = !isOnBehalf && nodes.exact === undefined;
     const doubt = lacksCopy ? doubtAboutNotFound(nodes) : undefined;

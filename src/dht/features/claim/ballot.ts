@@ -21,7 +21,7 @@ import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import { findClosestNodes } from '../../kademlia/lookup/converge.js';
 import { likelyHolders } from '../../kademlia/lookup/holders.js';
 import type { Quorum } from '../../kademlia/quorum/quorum.js';
-import { areSurvivorsSilent } from '../../kademlia/quorum/surviving-holders.js';
+import { RollCall } from '../../kademlia/quorum/roll-call.js';
 import { countVotes, NO_STAMP, type Tally, type VoteKind } from './rounds.js';
 import type { SharedLookups } from './shared-lookups.js';
 import { type Answer, isVote, type VoteRequests } from './vote-requests.js';
@@ -60,24 +60,18 @@ const MAX_ROUNDS = 8;
 /** A single one of these votes decides the ballot. */
 const REFUSALS_BY_PRECEDENCE = ['taken', 'yield', 'retry'] as const;
 
+const isAmong = (nodes: readonly EncodedContact[], { id }: EncodedContact) =>
+  nodes.some((node) => node.id === id);
+
 export class Ballot {
   readonly #deps: BallotDeps;
   readonly #shared: SharedRequests;
   readonly #claim: Omit<Reserve, 'closer'>;
   readonly #target: { readonly id: Uint8Array };
   readonly #key: Key;
-  readonly #startedAt: number;
   /** Has an entry for each node that was asked to vote. The entry is `silent` until the node responds. */
   readonly #answers = new Map<ContactId, Answer>();
-  /** The nodes in `#answers`. A lookup may drop a slow one from the candidates, but it still counts as a voter. */
-  readonly #askedNodes: EncodedContact[] = [];
-  /** Every node that a lookup has heard of, whether or not it responded. */
-  readonly #nodesFromLookups: EncodedContact[] = [];
-  /**
-   * The nodes that were unresponsive when the ballot began. They still count as voters, although our lookups
-   * skip them even if they recover.
-   */
-  readonly #nodesSilentAtStart: readonly EncodedContact[];
+  readonly #rollCall: RollCall;
   readonly #isNearId: (node: EncodedContact) => boolean;
   readonly #votesToCount: number;
   #votersToAsk: number;
@@ -86,13 +80,12 @@ export class Ballot {
   #hasLookedUp = false;
 
   constructor(deps: BallotDeps, shared: SharedRequests, claim: Omit<Reserve, 'closer'>) {
-    const { options, routing, lookupRunner, liveness } = deps;
+    const { options, routing, lookupRunner, self } = deps;
     this.#deps = deps;
     this.#shared = shared;
     this.#claim = claim;
     this.#target = { id: bytesOfContactId(claim.id) };
     this.#key = keyOf(this.#target.id);
-    this.#startedAt = options.runtime.now();
     this.#votesToCount = Math.max(options.replicas, MIN_VOTERS);
     this.#votersToAsk = this.#votesToCount;
     // Keep a spare candidate for each voter, in case voters have left.
@@ -100,7 +93,8 @@ export class Ballot {
     // `likelyHolders(key, n)` accepts roughly the n / 2 closest nodes, hence the factor of 2.
     this.#isNearId = likelyHolders(this.#key, 2 * candidateCount, routing.networkSize);
     this.#candidates = lookupRunner.nearest(this.#key, candidateCount).items;
-    this.#nodesSilentAtStart = liveness.recentlySilentNodes();
+    this.#rollCall = new RollCall(deps, this.#key);
+    if (!self.isClientOnly) this.#rollCall.record(self.contact, 'answered');
   }
 
   /** Asks the id's closest nodes to reserve it. When no new voter turns up, counts their votes. */
@@ -151,7 +145,7 @@ export class Ballot {
     const { lookupRunner, roundTrip } = this.#deps;
     if (lookupRunner.isEveryNodeHolder) {
       const { listed, eligible } = await abortable(this.#shared.lookups.allNodes(), signal);
-      this.#nodesFromLookups.push(...listed);
+      this.#rollCall.listed.push(...listed);
       // Otherwise the group is much larger than we knew, and only a lookup of the id finds its holders.
       if (eligible.length < lookupRunner.replicas - 1) return closestOf(this.#key, eligible, candidateCount);
     }
@@ -159,16 +153,15 @@ export class Ballot {
       signal,
       // In a small group, any response lists everyone, so a slow node is not worth more than a dial and a request.
       ...(lookupRunner.knowsGroup && { approachMs: 2 * roundTrip.deadlineMs }),
-      onNodesListed: (nodes) => this.#nodesFromLookups.push(...nodes),
+      onNodesListed: (nodes) => this.#rollCall.listed.push(...nodes),
     });
     return items;
   }
 
   /** Returns whether the routing table has gained nodes that must vote too. They may know still closer ones. */
   #addNewVotersFromTable(): boolean {
-    const isCandidate = (node: EncodedContact) => this.#candidates.some(({ id }) => id === node.id);
     const { items } = this.#deps.lookupRunner.nearest(this.#key, this.#votersToAsk);
-    const nodes = [...this.#candidates, ...items.filter((node) => !isCandidate(node))];
+    const nodes = [...this.#candidates, ...items.filter((node) => !isAmong(this.#candidates, node))];
     if (nodes.length === this.#candidates.length) return false;
     this.#candidates = closestOf(this.#key, nodes, nodes.length);
     if (this.#hasAskedAll(this.#votersAmong(this.#closestCandidates()))) return false;
@@ -235,7 +228,7 @@ export class Ballot {
   #requestVote(voter: EncodedContact, rankByDistance: number, onAnswer: (answer: Answer) => void): void {
     const { id, deadStamp } = this.#claim;
     this.#answers.set(voter.id, 'silent');
-    this.#askedNodes.push(voter);
+    this.#rollCall.record(voter, 'silent');
     // `closer` is how many nodes we know that are closer to the id than the voter. If the voter knows more, it
     // says so, and we run a lookup.
     const closer = this.#isSelfCloserThan(voter) ? rankByDistance + 1 : rankByDistance;
@@ -243,6 +236,7 @@ export class Ballot {
       reserve: { id, deadStamp, closer },
       onAnswer: (answer) => {
         this.#answers.set(voter.id, answer);
+        this.#rollCall.record(voter, isVote(answer) ? 'answered' : answer);
         onAnswer(answer);
       },
     });
@@ -267,15 +261,18 @@ export class Ballot {
   }
 
   #tallyVotes(askedVoters: readonly EncodedContact[]): { tally: Tally; silentVoters: EncodedContact[] } {
-    const voters = this.#votersThatCount(askedVoters);
+    const rollCall = this.#rollCall;
+    // A node that has voted in an earlier round may no longer be a holder.
+    const counts = (node: EncodedContact) =>
+      node === this.#deps.self.contact || isAmong(askedVoters, node) || !rollCall.hasAnswered(node);
+    const voters = rollCall.holders(counts, this.#votesToCount);
     // Nodes that have left unnoticed can push an asked voter out of the count. It may still know the owner.
-    const uncounted = askedVoters.filter(
-      (node) => !voters.some(({ id }) => id === node.id) && !this.#hasLeftGroup(node),
-    );
-    const silentVoters = [...voters, ...uncounted].filter((voter) => this.#voteOf(voter) === 'silent');
+    const uncounted = askedVoters.filter((node) => !isAmong(voters, node));
+    const missing = rollCall.missing();
+    const silentVoters = [...voters, ...uncounted].filter((voter) => isAmong(missing, voter));
     const isTakeOver = this.#claim.deadStamp > NO_STAMP;
     // A takeover has seen the copy, and the only surviving holder may be the unresponsive owner itself.
-    if (askedVoters.length === 0 || (!isTakeOver && this.#areSurvivorsSilent(silentVoters)))
+    if (askedVoters.length === 0 || (!isTakeOver && rollCall.areSurvivorsSilent()))
       return { tally: 'undecided', silentVoters };
     const votes = voters.map((voter) => this.#voteOf(voter));
     const tally = countVotes(votes, {
@@ -283,40 +280,6 @@ export class Ballot {
       allClosestNodesVote: this.#votesToCount >= this.#deps.options.k,
     });
     return { tally, silentVoters };
-  }
-
-  #areSurvivorsSilent(silentVoters: readonly EncodedContact[]): boolean {
-    const { self } = this.#deps;
-    const nodes = self.isClientOnly ? this.#askedNodes : [self.contact, ...this.#askedNodes];
-    return areSurvivorsSilent(this.#deps, this.#key, {
-      startedAt: this.#startedAt,
-      responsive: nodes.filter((node) => this.#voteOf(node) !== 'silent'),
-      silent: silentVoters,
-      gone: this.#askedNodesThatAre('gone'),
-    });
-  }
-
-  #askedNodesThatAre(answer: 'silent' | 'gone'): readonly EncodedContact[] {
-    return this.#askedNodes.filter(({ id }) => this.#answers.get(id) === answer);
-  }
-
-  /** The nodes closest to the id. They can include this node, and unresponsive nodes that were never asked. */
-  #votersThatCount(askedVoters: readonly EncodedContact[]): readonly EncodedContact[] {
-    const { self, liveness } = this.#deps;
-    const nodesSilentNow = [
-      ...liveness.recentlySilentNodes(this.#nodesFromLookups),
-      ...this.#askedNodesThatAre('silent'),
-    ];
-    const nodes = [...askedVoters, ...this.#nodesSilentAtStart, ...nodesSilentNow];
-    if (!self.isClientOnly) nodes.push(self.contact);
-    const nodesInGroup = nodes.filter((node) => !this.#hasLeftGroup(node));
-    return closestOf(this.#key, nodesInGroup, this.#votesToCount);
-  }
-
-  #hasLeftGroup(node: EncodedContact): boolean {
-    const { liveness } = this.#deps;
-    if (this.#voteOf(node) !== 'silent') return false;
-    return liveness.isSilentTooLong(node) || liveness.isGone(node);
   }
 
   /** How the node's answer counts in a ballot that nobody has refused. */
@@ -336,7 +299,7 @@ export class Ballot {
    */
   #reachesMajorityWithout(silentVoters: readonly EncodedContact[], signal: Abortable): Promise<boolean> {
     const { quorum } = this.#deps;
-    return abortable(quorum.reachesMajority(this.#key, this.#nodesFromLookups, silentVoters), signal);
+    return abortable(quorum.reachesMajority(this.#key, this.#rollCall.listed, silentVoters), signal);
   }
 
   #areStillSilent(voters: readonly EncodedContact[]): boolean {

@@ -81,19 +81,10 @@ describe('FindTally', () => {
     expect(tally.widelyHeldSilentCopies).to.deep.equal([silent]);
   });
 
-  it('takes the closest of the nodes that have answered or are silent for the holders', () => {
-    const tally = tallyOf();
-    for (const i of [1, 5, 6]) tally.add(at(i), 'holder', undefined);
-    const lists = [[], [2, 3], [2, 3, 4], [1, 2, 3], [7, 8, 9, 10]];
-    expect(lists.map((list) => tally.countHolders(list.map(at), [], 'memory').unanswered)).to.deep.equal([
-      0, 2, 3, 2, 1,
-    ]);
-  });
-
   it("counts the holders that have a silent host's copy", () => {
     const tally = tallyOf({ replicas: 3 });
     addResponses(tally, silent, undefined);
-    expect(tally.countHolders([at(3)], [], 'memory')).to.include({
+    expect(tally.countHolders([1, 2, 3].map(at), [])).to.include({
       count: 3,
       unanswered: 1,
       withSilentCopy: 1,

@@ -3,7 +3,6 @@
 
 import { type DisgoverError, type FaultCode, isContactRefused } from '../../../../base/errors.js';
 import { provesExit } from '../../../../base/evidence.js';
-import { closestOf } from '../../../../base/id/closest-list.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { limits } from '../../../../base/limits.js';
 import type { Abortable } from '../../../../base/runtime/abort.js';
@@ -13,6 +12,7 @@ import { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../../base/wire/frames.js';
 import type { NodesQuery } from '../../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../../net/session/dial-policy.js';
+import { RollCall } from '../../../kademlia/quorum/roll-call.js';
 import { times } from '../../../times.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
 import type { Relays } from '../../relay/relays.js';
@@ -168,10 +168,10 @@ export class Publisher {
 
   /** A claim passes over an unresponsive holder. The other holders may never notice its absence, and so send it no copy. */
   #redeliverToSkippedHolders({ id, key }: EncodedContact, holders: readonly EncodedContact[]): void {
-    const silentNodes = this.#deps.liveness.recentlySilentNodes();
-    if (silentNodes.length === 0) return;
-    for (const node of closestOf(key, [...holders, ...silentNodes], this.#deps.options.replicas))
-      if (silentNodes.includes(node)) this.#redelivery.toHolder(node, id);
+    const rollCall = new RollCall(this.#deps, key);
+    if (rollCall.missing().length === 0) return;
+    for (const node of holders) if (!this.#deps.liveness.isSilent(node)) rollCall.record(node, 'answered');
+    for (const node of rollCall.missingHolders()) this.#redelivery.toHolder(node, id);
   }
 
   #holdersForSharing(id: ContactId): readonly EncodedContact[] | undefined {

@@ -1,0 +1,122 @@
+// The roll call of one search, ballot or announce: which nodes near its key were listed, have answered, or have failed.
+// All of them take their holders from such a list. How many holders must answer is each caller's own decision.
+//
+// Invariant: a node that may be running, but has not answered, is `missing` and keeps its place among the holders, even if
+// it was skipped and never asked. So a more distant node cannot say "not found", or vote, in its place. It loses that place
+// only when it is gone, or has been silent for times.silentNodeMs.
+
+import { closestOf } from '../../../base/id/closest-list.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import type { Key } from '../../../base/id/key.js';
+import { haveSameAddresses } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { times } from '../../times.js';
+import { type Liveness, stillCountsAfter } from '../liveness/liveness.js';
+import type { QueryStep } from '../lookup/run-lookup.js';
+
+export interface RollCallDeps {
+  readonly options: { readonly replicas: number; readonly runtime: { now(): number } };
+  readonly liveness: Liveness;
+}
+
+/** A node is `silent` from the request until its response. */
+type Attendance = 'answered' | 'silent' | 'gone';
+
+export class RollCall {
+  /** The nodes that responses have named. Like the other collections, it is bounded by the operation's requests. */
+  readonly listed: EncodedContact[] = [];
+  readonly #deps: RollCallDeps;
+  readonly #key: Key;
+  readonly #startedAt: number;
+  readonly #asked = new Map<ContactId, { node: EncodedContact; attendance: Attendance }>();
+  /** Lookups skip the nodes that were silent when they began, even if those recover. */
+  readonly #skipped: readonly EncodedContact[];
+  readonly #unreached: EncodedContact[] = [];
+
+  constructor(deps: RollCallDeps, key: Key) {
+    this.#deps = deps;
+    this.#key = key;
+    this.#startedAt = deps.options.runtime.now();
+    this.#skipped = deps.liveness.recentlySilentNodes();
+  }
+
+  /** A later failure does not undo an answer. */
+  record(node: EncodedContact, attendance: Attendance): void {
+    if (!this.hasAnswered(node)) this.#asked.set(node.id, { node, attendance });
+  }
+
+  recordStep(step: QueryStep): void {
+    if (step.type === 'answered') {
+      this.record(step.peer.contact, 'answered');
+      this.listed.push(...step.nodes.contacts);
+    } else if (!step.isOnBehalf) {
+      // A bridge that fails to search for us may merely be busy, so only the lookup's own failures count.
+      this.record(step.peer.contact, stillCountsAfter(step.error) ? 'silent' : 'gone');
+    }
+  }
+
+  /** The time ran out before these nodes could answer. They are missing, whatever their records say. */
+  recordUnreached(nodes: readonly EncodedContact[]): void {
+    this.#unreached.push(...nodes);
+  }
+
+  hasAnswered({ id }: EncodedContact): boolean {
+    return this.#asked.get(id)?.attendance === 'answered';
+  }
+
+  nodesThatAre(wanted: Attendance): EncodedContact[] {
+    return [...this.#asked.values()].flatMap(({ node, attendance }) => (attendance === wanted ? node : []));
+  }
+
+  /** The nodes that may be running, but have not answered. A node can occur twice. */
+  missing(): EncodedContact[] {
+    const { liveness } = this.#deps;
+    const silent = [
+      ...this.nodesThatAre('silent'),
+      ...this.#skipped,
+      ...liveness.recentlySilentNodes(this.listed),
+    ];
+    const counted = silent.filter((node) => !liveness.isGone(node) && !liveness.isSilentTooLong(node));
+    return [...counted, ...this.#unreached].filter((node) => !this.hasAnswered(node));
+  }
+
+  /** The closest of the nodes that have answered or are missing. */
+  holders(
+    isCandidate = (_node: EncodedContact) => true,
+    count = this.#deps.options.replicas,
+  ): EncodedContact[] {
+    return closestOf(
+      this.#key,
+      [...this.nodesThatAre('answered'), ...this.missing()].filter(isCandidate),
+      count,
+    );
+  }
+
+  missingHolders(): EncodedContact[] {
+    return this.holders().filter((node) => !this.hasAnswered(node));
+  }
+
+  /**
+   * Whether each holder has just crashed or is missing, and one of them may still be running. Other nodes take the places of
+   * crashed holders at once, but only a survivor can pass the copy on. So a find must not report a miss then, and a ballot
+   * may grant only a takeover.
+   *
+   * This relies on our own records. A node that has started after the crash mistakes the replacements for the holders.
+   */
+  areSurvivorsSilent(): boolean {
+    const { liveness, options } = this.#deps;
+    const missing = this.missing();
+    if (missing.length === 0) return false;
+    const crashed = [
+      ...liveness.nodesLostSince(this.#startedAt - times.silentNodeMs),
+      ...this.nodesThatAre('gone'),
+    ];
+    // A node that has taken a crashed one's address has started after the crash, so it is no survivor.
+    const survivors = this.nodesThatAre('answered').filter(
+      (node) => !crashed.some((old) => old.id !== node.id && haveSameAddresses(old, node)),
+    );
+    const holders = closestOf(this.#key, [...survivors, ...missing, ...crashed], options.replicas);
+    const isHolder = (node: EncodedContact) => holders.some(({ id }) => id === node.id);
+    return missing.some(isHolder) && !survivors.some(isHolder);
+  }
+}

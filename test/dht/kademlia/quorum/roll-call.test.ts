@@ -1,0 +1,57 @@
+import { expect } from 'chai';
+import { DisgoverError } from '../../../../src/base/errors.js';
+import { Liveness } from '../../../../src/dht/kademlia/liveness/liveness.js';
+import { RollCall } from '../../../../src/dht/kademlia/quorum/roll-call.js';
+import { times } from '../../../../src/dht/times.js';
+import { contactAtDistance } from '../../../support/contacts.js';
+import { keyOfName } from '../../../support/ids.js';
+
+const key = keyOfName('cart');
+const at = (distance: number) => contactAtDistance(key, distance);
+
+describe('a roll call', () => {
+  let now = 0;
+  let liveness: Liveness;
+  const runtime = { now: () => now };
+  beforeEach(() => {
+    liveness = new Liveness(runtime);
+  });
+
+  function rollCallOf(answered: number[], silent: number[] = [], gone: number[] = []) {
+    const rollCall = new RollCall({ liveness, options: { replicas: 4, runtime } }, key);
+    for (const i of answered) rollCall.record(at(i), 'answered');
+    for (const i of silent) rollCall.record(at(i), 'silent');
+    for (const i of gone) rollCall.record(at(i), 'gone');
+    return rollCall;
+  }
+
+  it('takes the closest of the nodes that have answered or are silent for the holders', () => {
+    const lists = [[], [2, 3], [2, 3, 4], [1, 2, 3], [7, 8, 9, 10]];
+    expect(lists.map((silent) => rollCallOf([1, 5, 6], silent).missingHolders().length)).to.deep.equal([
+      0, 2, 3, 2, 1,
+    ]);
+  });
+
+  it('misses a skipped holder even if it recovers, but not one that is gone or long silent', () => {
+    for (const i of [1, 2, 3]) liveness.recordReportedSilence(at(i));
+    const rollCall = rollCallOf([5, 6]);
+    liveness.recordResponse(at(1), now);
+    liveness.recordGoodbye(at(2));
+    expect(rollCall.missingHolders()).to.have.length(2);
+    now += times.silentNodeMs;
+    expect(rollCall.missingHolders().map(({ id }) => id)).to.deep.equal([at(1).id]);
+  });
+
+  it('misses a silent node from outside the routing table only if a response lists it', () => {
+    liveness.recordFailure(at(1), new DisgoverError('TIMEOUT', 'no response'), false);
+    const rollCall = rollCallOf([5]);
+    expect(rollCall.missingHolders()).to.have.length(0);
+    rollCall.listed.push(at(1));
+    expect(rollCall.missingHolders()).to.have.length(1);
+  });
+
+  it('does not take the replacements of crashed holders for survivors', () => {
+    expect(rollCallOf([5, 6, 7], [4], [1, 2, 3]).areSurvivorsSilent()).to.equal(true);
+    expect(rollCallOf([3, 5, 6], [4], [1, 2]).areSurvivorsSilent()).to.equal(false);
+  });
+});
