@@ -86,7 +86,7 @@ export class Registrar {
         else report();
       },
       onUnresponsiveWinner: (winner) => this.#notifyHostOf(winner),
-      onStalled: ({ contact }) => {
+      onIncompleteFind: ({ contact }) => {
         // We cannot notify a host on another transport, and only a bridge may be slow. A republish searches again.
         if (!isRelayedOnly(contact) && !self.canDial(contact)) announcer.republishThrottled(contact.id);
       },

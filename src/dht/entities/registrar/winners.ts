@@ -9,6 +9,7 @@ import { Semaphore } from '../../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Displacement } from '../../arbitration/conflict.js';
 import { type Copy, type HostCopy, isConfirmedSince } from '../contacts/copy.js';
+import type { FoundCopy } from '../find/find.js';
 import { reads } from '../find/reads.js';
 import type { RegistrarDeps } from './deps.js';
 
@@ -21,8 +22,8 @@ export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitrati
    * Called when a contact that beats ours is ignored because its host is unresponsive. That host may come back.
    */
   readonly onUnresponsiveWinner: (winner: HostCopy) => void;
-  /** Called when a find has not confirmed the winner, but took so long that it may have missed a running host. */
-  readonly onStalled?: (winner: HostCopy) => void;
+  /** Called when a find has not confirmed the winner, but has failed or was incomplete, and so may have missed a running host. */
+  readonly onIncompleteFind?: (winner: HostCopy) => void;
 }
 
 /**
@@ -30,8 +31,6 @@ export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitrati
  * notices are ignored for this long after the winning contact was confirmed.
  */
 const IGNORE_NOTICES_MS = 5_000;
-/** A find gives up on a dead host sooner than this. */
-const STALLED_MS = limits.lookupMs / 2;
 
 export class Winners {
   readonly #deps: WinnersDeps;
@@ -176,7 +175,6 @@ export class Winners {
     const ourContact = registrations.get(id);
     const stampBeforeFind = ourContact?.stamp;
     const previousWinner = this.winnerOver(id);
-    const stalledAt = this.#deps.options.runtime.now() + STALLED_MS;
     const foundCopy = ourContact === undefined ? undefined : await this.#findBestCopy(ourContact);
     release();
     this.#runningConfirmations.delete(id);
@@ -189,13 +187,13 @@ export class Winners {
       return isConfirmed;
     }
     if (foundCopy !== undefined && this.#handleFoundCopy(id, foundCopy, previousWinner)) return true;
-    if (previousWinner !== undefined && this.#deps.options.runtime.now() >= stalledAt)
-      this.#deps.onStalled?.(previousWinner);
+    if (previousWinner !== undefined && (foundCopy === undefined || foundCopy.isIncomplete))
+      this.#deps.onIncompleteFind?.(previousWinner);
     return false;
   }
 
   /** Finds the merged set if our contact is part of a set, and otherwise the best contact of a running host. */
-  #findBestCopy(ourContact: EncodedContact): Promise<Copy | undefined> {
+  #findBestCopy(ourContact: EncodedContact): Promise<FoundCopy | undefined> {
     const { arbitration, finder } = this.#deps;
     const readMode = arbitration.isLeasedSet(ourContact) ? reads.set : reads.living;
     return finder.findCopy(ourContact.id, readMode).catch(() => undefined);
