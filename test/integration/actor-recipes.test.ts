@@ -64,6 +64,19 @@ describe('the recipes for actors', () => {
       expect(await textAt(`${url}/about`)).to.equal(`visit ${i + 1}`);
   });
 
+  it('send a message to the WebSockets of a room at all servers', async () => {
+    const site = await start('actors-ws', 'rooms');
+    const sockets = site.serving.map(({ url }) => new WebSocket(`${url}/rooms/lobby`));
+    try {
+      await Promise.all(sockets.map((socket) => once(socket, 'open')));
+      const messages = Promise.all(sockets.map((socket) => once(socket, 'message')));
+      sockets[0]?.send('hello');
+      expect((await messages).map(([data]) => String(data))).to.deep.equal(['hello', 'hello', 'hello']);
+    } finally {
+      for (const socket of sockets) socket.terminate();
+    }
+  });
+
   it('let a preflight through without an actor, and refuse so that a browser can read it', async () => {
     const verifyToken = async (token?: string) => token === 'valid' && { room: 'lobby' };
     site = new ActorSite((place) => {

@@ -75,6 +75,11 @@ describe('the manual', () => {
     expect(named.filter((page) => !pages.includes(page))).to.deep.equal([]);
   });
 
+  it('lists each page in an index', () => {
+    const listed = ['docs/README.md', 'docs/upgrading/README.md'].flatMap(linksOf);
+    expect(['docs/README.md', ...listed.map(({ target }) => target)]).to.include.members(pages);
+  });
+
   it('has no two paths that differ only in case', () => {
     const paths = entriesIn('docs').map((path) => path.toLowerCase());
     expect(paths).to.deep.equal([...new Set(paths)]);

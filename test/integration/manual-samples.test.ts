@@ -9,6 +9,7 @@ import { expect } from 'chai';
 import { Command } from 'commander';
 import { eventNames } from '../../src/dht/events.js';
 import { built, Command as DisgoverCommand, endAll, main } from '../support/command.js';
+import { freePort } from '../support/free-port.js';
 import { pages, sample } from '../support/manual.js';
 import { needs } from '../support/needs.js';
 import { linesOf, readInRoot, root } from '../support/programs.js';
@@ -177,6 +178,18 @@ describe('the documents', () => {
     const started = inFolder(sample('signed-node'));
     const rest = "console.log((await node.register({ data: 'mine' })).data); await node.close();";
     expect(await linesOf(inline(`${started}\n${rest}`))).to.deep.equal(['mine']);
+  });
+
+  it('have a first host of actors that runs alone @slow', async () => {
+    const program = `
+      process.env = { PORT: '${await freePort()}', NODE_PORT: '0' };
+      const load = async () => ['saved'];
+      ${sample('actors-host')}
+      ${sample('actors-attach')}
+      console.log(await (await fetch(url + '/rooms/lobby')).text());
+      server.close();
+      await node.close();`;
+    expect(await linesOf(inline(program))).to.deep.equal(['2 messages']);
   });
 
   it('have a simulation that survives a crash @slow', async () => {
