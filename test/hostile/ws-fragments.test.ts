@@ -1,19 +1,16 @@
 import { expect } from 'chai';
+import { ProcessGroup } from '../support/processes/process-group.js';
 import { fragmented, RawWebSocket } from '../support/raw-web-socket.js';
 import { until } from '../support/until.js';
-import { WsVictim } from '../support/ws-victim.js';
+import { startWsVictim } from '../support/ws-victim.js';
 
 const CONNECTIONS = 20;
 const FRAGMENTS = 60_000;
 const MiB = 1_048_576;
 
 describe('a node that gets 60,000 one-byte fragments from each of 20 peers @slow', () => {
-  let victim: WsVictim;
-
-  before(async () => {
-    victim = await WsVictim.start();
-  });
-  after(() => victim.end());
+  const group = new ProcessGroup();
+  after(() => group.close());
 
   /** All at once; what is left when the node closes is lost with the socket. */
   const attack = async (port: number, fragments: number) => {
@@ -24,17 +21,18 @@ describe('a node that gets 60,000 one-byte fragments from each of 20 peers @slow
   };
 
   it('refuses all these peers, and grows by at most 10 MB', async () => {
-    const { port } = await victim.tell();
+    const victim = await startWsVictim(group);
+    const port = await victim.call('listen');
     // What code and buffers of sockets take is there before: peers that do the same, and less of it.
     for (let round = 0; round < 3; round++) await attack(port, FRAGMENTS / 20);
-    const before = await victim.tell();
+    const before = await victim.call('measure');
     await attack(port, FRAGMENTS);
     // A peer may see the end of its connection before the node has reported the refusal.
     await until(async () => {
-      const counts = Object.values((await victim.tell()).refused);
+      const counts = Object.values((await victim.call('measure')).refused);
       return counts.reduce((sum, count) => sum + count, 0) >= 4 * CONNECTIONS;
     });
-    const after = await victim.tell();
+    const after = await victim.call('measure');
     expect(after.refused).to.deep.equal({ TOO_MANY_FRAGMENTS: 4 * CONNECTIONS });
     const grown = Math.max(after.rssBytes - before.rssBytes, after.peakBytes - before.peakBytes);
     expect(grown / MiB).to.be.below(10);

@@ -4,32 +4,33 @@ import { expect } from 'chai';
 import { Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from '../support/ids.js';
-import { NodeProcess } from '../support/node-process.js';
+import { startNodeProcess } from '../support/node-process.js';
+import { ProcessGroup } from '../support/processes/process-group.js';
 
 /** A turn of the event loop. */
 const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 describe('a process that stalls while requests are in flight', () => {
   for (const count of [1, 3])
-    it(`reads the waiting answers before it times out their senders (lookups: ${count})`, async () => {
-      const others = [await NodeProcess.start()];
-      others.push(await NodeProcess.start([others[0]?.contact as never]));
-      const node = await Disgover.start({ transport: tcp(), seeds: [others[0]?.contact as never] });
-      try {
-        // These round trips bring the request timeout down to its minimum.
-        for (let i = 0; i < 40; i++) await node.find(idOf(`rehearsal ${i}`), { fresh: true });
-        const removed: string[] = [];
-        node.on('nodeRemoved', ({ contact }) => removed.push(contact.id));
-        const finds = Array.from({ length: count }, (_, i) =>
-          node.find(idOf(`nobody ${i}`), { fresh: true }),
-        );
-        await turn(); // the requests have been sent
-        for (const until = performance.now() + 700; performance.now() < until; );
-        expect(await Promise.all(finds)).to.deep.equal(new Array(count).fill(undefined));
-        expect(removed).to.deep.equal([]);
-      } finally {
-        await node.close();
-        await Promise.all(others.map((other) => other.kill()));
-      }
-    });
+    it(`reads the waiting answers before it times out their senders (lookups: ${count})`, () =>
+      new ProcessGroup().run(async (group) => {
+        const seeds = [(await startNodeProcess(group)).contact];
+        await startNodeProcess(group, { seeds });
+        const node = await Disgover.start({ transport: tcp(), seeds });
+        try {
+          // These round trips bring the request timeout down to its minimum.
+          for (let i = 0; i < 40; i++) await node.find(idOf(`rehearsal ${i}`), { fresh: true });
+          const removed: string[] = [];
+          node.on('nodeRemoved', ({ contact }) => removed.push(contact.id));
+          const finds = Array.from({ length: count }, (_, i) =>
+            node.find(idOf(`nobody ${i}`), { fresh: true }),
+          );
+          await turn(); // the requests have been sent
+          for (const until = performance.now() + 700; performance.now() < until; );
+          expect(await Promise.all(finds)).to.deep.equal(new Array(count).fill(undefined));
+          expect(removed).to.deep.equal([]);
+        } finally {
+          await node.close();
+        }
+      }));
 });

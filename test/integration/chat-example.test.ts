@@ -62,7 +62,7 @@ describe('the chat example in Chromium', () => {
       expect((await once(member, 'close'))[0]).to.equal(1012);
     } finally {
       await browser.close();
-      processes.end();
+      await processes.end();
       rmSync(folder, { recursive: true });
     }
   });

@@ -2,7 +2,8 @@
 
 import { expect } from 'chai';
 import { idOf } from '../support/ids.js';
-import { type List, NodeProcess } from '../support/node-process.js';
+import { type List, type NodeProcess, startNodeProcess } from '../support/node-process.js';
+import { ProcessGroup } from '../support/processes/process-group.js';
 
 const POLL_MS = 50;
 const MAX_POLLS = 2_000;
@@ -10,18 +11,21 @@ const MAX_POLLS = 2_000;
 /** Resolves when the condition holds for the list of each process. */
 async function agree(members: readonly NodeProcess[], isTrue: (list: List) => boolean): Promise<void> {
   for (const member of members)
-    for (let polls = 0; !isTrue(await member.list()); polls++) {
+    for (let polls = 0; !isTrue(await member.call('list')); polls++) {
       if (polls === MAX_POLLS) expect.fail(`${isTrue} does not hold`);
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
 }
 
 describe('a cluster of five processes', () => {
+  const group = new ProcessGroup();
   const members: NodeProcess[] = [];
   const start = async () => {
-    const member = await NodeProcess.start(members.slice(0, 1).map(({ contact }) => contact));
+    const member = await startNodeProcess(group, {
+      seeds: members.slice(0, 1).map(({ contact }) => contact),
+    });
     members.push(member);
-    await member.joinCluster();
+    await member.call('joinCluster');
     return member;
   };
   /** Removes the last member from `members`. */
@@ -31,10 +35,10 @@ describe('a cluster of five processes', () => {
     for (let i = 0; i < 5; i++) await start();
   });
 
-  after(() => Promise.all(members.map((member) => member.kill())));
+  after(() => group.close());
 
   it('agrees on its members and registrations', async () => {
-    await members[4]?.register({ id: idOf('printer') });
+    await members[4]?.call('register', { id: idOf('printer') });
     await agree(members, ({ registered }) => registered.includes(idOf('printer')));
     // A member that has stalled is a suspect until it refutes that.
     await agree(members, ({ states }) => Object.values(states).join() === Array(5).fill('alive').join());
@@ -42,26 +46,26 @@ describe('a cluster of five processes', () => {
 
   it('declares a killed process dead, and drops its registrations', async () => {
     const killed = take();
-    await killed.kill();
+    await group.kill(killed);
     await agree(members, ({ states }) => states[killed.contact.id] === 'dead');
-    const lists = await Promise.all(members.map((member) => member.list()));
+    const lists = await Promise.all(members.map((member) => member.call('list')));
     expect(lists.flatMap(({ registered }) => registered)).to.deep.equal([]);
   });
 
   it('declares a paused process dead, and alive again when it resumes', async () => {
     const frozen = members[3] as NodeProcess;
     const isIn = (state: string) => (list: List) => list.states[frozen.contact.id] === state;
-    frozen.freeze();
+    const resume = group.pause(frozen);
     await agree(members.slice(0, 3), isIn('dead'));
-    frozen.thaw();
+    resume();
     await agree(members, isIn('alive'));
   });
 
   it('lists a member that closes as left', async () => {
     const closing = take();
-    await closing.close();
+    await closing.call('close');
     await agree(members, ({ states }) => states[closing.contact.id] === 'left');
-    await closing.kill();
+    await group.kill(closing);
   });
 
   it('lists a new member as alive', async () => {

@@ -56,7 +56,7 @@ describe('the processes of the production example', () => {
   });
   after(async () => {
     isOver = true;
-    for (const launcher of launchers) launcher.end();
+    await Promise.all(launchers.map((launcher) => launcher.end()));
     if (folder) await rm(folder, { recursive: true });
   });
 

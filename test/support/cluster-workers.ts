@@ -1,17 +1,17 @@
 // Real workers of `node:cluster`. Run as a program, this file is the primary and each of its workers.
 
-import { execFile } from 'node:child_process';
 import cluster from 'node:cluster';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { Disgover, type DisgoverError, idOf } from '../../src/index.js';
 import { multicast } from '../../src/sources/multicast/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
-import { bundled } from './bundled.js';
+import { serve } from './processes/child.js';
+import { ProcessGroup } from './processes/process-group.js';
+import { RealProcess } from './processes/real-process.js';
 import { sourceContext } from './sources.js';
 
 export const WORKERS = 3;
@@ -79,25 +79,26 @@ interface Options {
 const file = fileURLToPath(import.meta.url);
 
 /** Runs the task in each of `WORKERS` workers at once. */
-export async function inWorkers<Name extends keyof Tasks>(
+export function inWorkers<Name extends keyof Tasks>(
   name: Name,
   given: Parameters<Tasks[Name]>[0],
   { policy = 'rr', namespace }: Options = {},
 ): Promise<Outcomes<Awaited<ReturnType<Tasks[Name]>>>> {
-  const prefix = namespace === undefined ? [] : ['ip', 'netns', 'exec', namespace];
-  const [program, ...args] = [...prefix, process.execPath, await bundled(file), name, JSON.stringify(given)];
-  const env = { ...process.env, NODE_CLUSTER_SCHED_POLICY: policy, NODE_V8_COVERAGE: '' };
-  const { stdout } = await promisify(execFile)(program as string, args, { env, timeout: TIMEOUT_MS });
-  return JSON.parse(stdout);
+  return new ProcessGroup().run(async (group) => {
+    const primary = await group.startBundled(file, { namespace, args: [name, JSON.stringify(given)] });
+    return primary.ask({ policy }, TIMEOUT_MS);
+  });
 }
 
-async function runPrimary(): Promise<void> {
+/** The workers inherit the primary's arguments. */
+async function runPrimary({ policy }: Options): Promise<Outcomes<unknown>> {
+  cluster.schedulingPolicy = policy === 'rr' ? cluster.SCHED_RR : cluster.SCHED_NONE;
   const workers = Array.from({ length: WORKERS }, () => cluster.fork());
   const messages = await Promise.all(workers.map(async (worker) => (await once(worker, 'message'))[0]));
-  for (const worker of workers) worker.process.kill('SIGKILL');
+  await Promise.all(workers.map((worker) => new RealProcess(worker.process).end()));
   const results = messages.filter((message) => 'result' in message).map(({ result }) => result);
   const errors = messages.filter((message) => !('result' in message));
-  console.log(JSON.stringify({ results, errors }));
+  return { results, errors };
 }
 
 async function runWorker(): Promise<void> {
@@ -110,4 +111,4 @@ async function runWorker(): Promise<void> {
   }
 }
 
-if (process.argv[1] === file) await (cluster.isPrimary ? runPrimary() : runWorker());
+if (process.argv[1] === file) await (cluster.isPrimary ? serve(runPrimary) : runWorker());

@@ -1,9 +1,10 @@
 // Examples of several processes, each run as its reader would run it.
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { createInterface, type Interface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { ProcessGroup } from './processes/process-group.js';
 import { root } from './programs.js';
 
 export interface ExampleProcess {
@@ -21,8 +22,7 @@ export interface ExampleNode extends ExampleProcess {
 }
 
 export class ExampleProcesses {
-  // Bounded by the test.
-  readonly #started: ChildProcess[] = [];
+  readonly #group = new ProcessGroup();
   readonly #env: NodeJS.ProcessEnv;
 
   constructor(env: NodeJS.ProcessEnv = {}) {
@@ -41,12 +41,15 @@ export class ExampleProcesses {
       write: false,
     });
     const program = outputFiles[0]?.text.replace('process.argv.slice(2)', JSON.stringify(args)) as string;
-    const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
-      cwd: root,
-      env: this.#env,
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    this.#started.push(child);
+    const { process: child } = this.#group.startCommand(
+      process.execPath,
+      ['--input-type=module', '--eval', program],
+      {
+        cwd: root,
+        env: this.#env,
+        stdio: ['ignore', 'pipe', 'inherit'],
+      },
+    );
     return { child, lines: createInterface({ input: child.stdout as NodeJS.ReadableStream }) };
   }
 
@@ -64,7 +67,7 @@ export class ExampleProcesses {
     });
   }
 
-  end(): void {
-    for (const child of this.#started) child.kill('SIGKILL');
+  end(): Promise<void> {
+    return this.#group.close();
   }
 }

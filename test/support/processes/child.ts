@@ -19,6 +19,14 @@ type Answer = { readonly result: unknown } | { readonly fault: string };
 /** The functions that a program gives to `serveCalls`. */
 export type CallTable = Readonly<Record<string, (given: never) => unknown>>;
 
+export interface ChildOptions {
+  /** The group of the process, by which a firewall can tell it. */
+  readonly gid?: number | undefined;
+  readonly nodeFlags?: readonly string[];
+  /** The name of the network namespace in which it runs. */
+  readonly namespace?: string | undefined;
+}
+
 export class Child<Calls extends CallTable = CallTable> extends RealProcess {
   // By the number of the command. Bounded by what is asked at once.
   readonly #waiting = new Map<number, (answer: Answer) => void>();
@@ -26,13 +34,20 @@ export class Child<Calls extends CallTable = CallTable> extends RealProcess {
   #end: string | undefined;
   #stderr = '';
 
-  /** `module`: one that calls `serve`. `gid`: the group of the process, by which a firewall can tell it. */
-  constructor(module: URL, args: readonly string[] = [], gid?: number, nodeFlags: readonly string[] = []) {
+  /** `module`: one that calls `serve`. */
+  constructor(
+    module: URL,
+    args: readonly string[] = [],
+    { gid, nodeFlags = [], namespace }: ChildOptions = {},
+  ) {
+    const prefix = namespace === undefined ? [] : ['ip', 'netns', 'exec', namespace];
+    const [execPath, ...prefixArgs] = [...prefix, process.execPath];
     const loader = module.pathname.endsWith('.ts') ? ['--import=tsx'] : [];
     super(
       fork(module, [...args], {
         gid,
-        execArgv: [...loader, '--no-deprecation', '--expose-gc', ...nodeFlags],
+        execPath,
+        execArgv: [...prefixArgs, ...loader, '--no-deprecation', '--expose-gc', ...nodeFlags],
         stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
         // Where a test starts it: what it runs is not what the test covers.
         env: { ...process.env, NODE_V8_COVERAGE: '' },

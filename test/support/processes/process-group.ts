@@ -1,11 +1,13 @@
 // Real processes on the loopback, and their faults. The verbs mean the same as in `SimulatedGroup`.
 //
-// A long run or a benchmark keeps what is special to it, and leaves signals and the firewall to this group.
+// A test, a long run or a benchmark keeps what is special to it, and leaves signals and the firewall to this group.
 
-import { spawn } from 'node:child_process';
+import { type SpawnOptions, spawn } from 'node:child_process';
+import { pathToFileURL } from 'node:url';
+import { bundled } from '../bundled.js';
 import type { Repair } from '../simulated-group.js';
 import { AgentProcess, type Launch } from './agent-process.js';
-import { type CallTable, Child } from './child.js';
+import { type CallTable, Child, type ChildOptions } from './child.js';
 import { type Cut, Firewall } from './firewall.js';
 import { RealProcess } from './real-process.js';
 
@@ -22,11 +24,10 @@ export interface GroupOptions {
   readonly hasOwnSources?: boolean;
 }
 
-export interface StartOptions {
+export interface StartOptions extends Omit<ChildOptions, 'gid'> {
   /** One of the group's `hosts`. The process must listen at this address. */
   readonly host?: string;
   readonly args?: readonly string[];
-  readonly nodeFlags?: readonly string[];
 }
 
 export interface CutOptions {
@@ -56,8 +57,13 @@ export class ProcessGroup {
   }
 
   /** Starts a module that calls `serve` or `serveCalls`. */
-  start<Calls extends CallTable>(program: URL, { host, args, nodeFlags }: StartOptions = {}): Child<Calls> {
-    return this.#add(new Child<Calls>(program, args, this.#gidOf(host), nodeFlags));
+  start<Calls extends CallTable>(program: URL, { host, args, ...options }: StartOptions = {}): Child<Calls> {
+    return this.#add(new Child<Calls>(program, args, { ...options, gid: this.#gidOf(host) }));
+  }
+
+  /** As `start`, for a program that imports the sources. As a bundle it starts faster, and needs no build. */
+  async startBundled<Calls extends CallTable>(path: string, options?: StartOptions): Promise<Child<Calls>> {
+    return this.start(pathToFileURL(await bundled(path)), options);
   }
 
   /** Resolves when the agent is ready. */
@@ -81,9 +87,9 @@ export class ProcessGroup {
     return agents;
   }
 
-  /** Starts an installed program. Its output is piped. */
-  startCommand(name: string, args: readonly string[]): RealProcess {
-    return this.#add(new RealProcess(spawn(name, args, { stdio: ['ignore', 'pipe', 'pipe'] })));
+  /** Starts an installed program. By default, its output is piped. */
+  startCommand(name: string, args: readonly string[], options?: SpawnOptions): RealProcess {
+    return this.#add(new RealProcess(spawn(name, args, { stdio: ['ignore', 'pipe', 'pipe'], ...options })));
   }
 
   /** Sends SIGKILL at once, and resolves when the process has ended. */
