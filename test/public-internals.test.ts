@@ -7,7 +7,7 @@ import { limits } from 'disgover/plugin';
 import { Hub, memory } from 'disgover/transports/memory';
 
 const released = JSON.parse(
-  readFileSync(new URL('./fixtures/released-0.6.0/interface.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('./fixtures/released-0.7.0/interface.json', import.meta.url), 'utf8'),
 );
 
 /** Names that have become public since, each with the reason why users need it. */

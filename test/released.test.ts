@@ -1,19 +1,23 @@
 // What programs, scripts and files of earlier releases rely on. Each release has made its own fixtures.
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { Command } from 'commander';
 import { Disgover, type DisgoverOptions, type Snapshot } from 'disgover';
 import { loadIdentity } from 'disgover/key-file';
 import { Hub, memory } from 'disgover/transports/memory';
-import { keyNames } from '../src/agent/config/keys.js';
+import { readConfigFiles } from '../src/agent/config/config-file.js';
+import { declaredOptions, keyNames } from '../src/agent/config/keys.js';
+import { readSettings } from '../src/agent/config/settings.js';
 import { makeApp } from '../src/agent/http/app.js';
 import type { HttpDeps } from '../src/agent/http/deps.js';
 import { startAgent } from '../src/agent/index.js';
 import { faultCodes } from '../src/base/errors.js';
 import { AgentClient } from '../src/client/index.js';
 import { limits } from '../src/plugin.js';
+import { withAgents } from './support/agents.js';
+import { withDataFolder } from './support/data-folder.js';
 
 const fixture = (name: string) => new URL(`./fixtures/released-${name}`, import.meta.url);
 const readJson = (name: string) => JSON.parse(readFileSync(fixture(name), 'utf8'));
@@ -77,7 +81,7 @@ describe('compatibility with release 0.1.0', () => {
   });
 });
 
-for (const release of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'])
+for (const release of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'])
   describe(`compatibility with release ${release}`, () => {
     const { keys, routes, clientMethods, limits: limitNames } = readJson(`${release}/interface.json`);
     itKeepsInterfaceOf(release);
@@ -107,5 +111,25 @@ for (const release of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'])
       }
     });
   });
+
+describe('an agent that was set up for release 0.7.0', () => {
+  const { keys, metrics } = readJson('0.7.0/interface.json');
+
+  it('reads the example configuration with every key turned on', () =>
+    withDataFolder(async (path) => {
+      writeFileSync(path, readFileSync(fixture('0.7.0/example.toml'), 'utf8').replace(/^#(?=\w)/gm, ''));
+      const { files } = await readConfigFiles({ file: { path, name: '--config' } });
+      const { problems, written, settings } = readSettings({ files, environment: {}, flags: {} });
+      expect(problems).to.deep.equal([]);
+      expect([...written.keys()]).to.have.members(keys);
+      expect(declaredOptions('node', settings)).to.include({ heldBytes: 67_108_864 });
+    }));
+
+  it('keeps the names and types of its metrics', () =>
+    withAgents(1, {}, async ([agent]) => {
+      const text = await (await fetch(`${agent.http}/metrics`)).text();
+      expect(text.match(/(?<=^# TYPE ).+/gm)).to.include.members(metrics);
+    }));
+});
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };

@@ -9,20 +9,23 @@ import { withDataFolder } from '../../support/data-folder.js';
 import { until } from '../../support/until.js';
 import { ask } from '../http/running-agent.js';
 
-const fixture = (name: string, release = '0.3.0') =>
+const fixture = (name: string, release: string) =>
   gunzipSync(readFileSync(new URL(`../../fixtures/released-${release}/backup/${name}.gz`, import.meta.url)));
 
-const restored = (use: (options: { dataDir: string; control: string }) => Promise<unknown>) =>
+const restored = (
+  release: string,
+  use: (options: { dataDir: string; control: string }) => Promise<unknown>,
+) =>
   withDataFolder((dataDir) => {
     mkdirSync(dataDir);
     for (const name of ['disgover.db', 'control.db', 'node.key'])
-      writeFileSync(join(dataDir, name), fixture(name), { mode: 0o600 });
+      writeFileSync(join(dataDir, name), fixture(name, release), { mode: 0o600 });
     return use({ dataDir, control: `sqlite:${join(dataDir, 'control.db')}` });
   });
 
 describe('a backup of release 0.3.0', () => {
   it('opens with its registrations, their health, and its control log', () =>
-    restored((options) =>
+    restored('0.3.0', (options) =>
       withAgents(1, options, async ([agent]) => {
         const { cluster, controller } = agent;
         const services = () => cluster.services.names.toSorted();
@@ -35,8 +38,8 @@ describe('a backup of release 0.3.0', () => {
     ));
 
   it('serves, and says why it cannot decide, if a text of its control log is damaged @slow', () =>
-    restored((options) => {
-      const bytes = fixture('control.db');
+    restored('0.3.0', (options) => {
+      const bytes = fixture('control.db', '0.3.0');
       const text = bytes.toString('latin1').replaceAll('"join"', '"j\xffin"');
       writeFileSync(join(options.dataDir, 'control.db'), text, 'latin1');
       return withAgents(1, options, async ([{ cluster }]) => {
@@ -60,4 +63,17 @@ describe('a backup of release 0.6.0', () => {
         expect(cluster.get({ name: 'db' })?.data).to.deep.equal({ port: 5432 });
       });
     }));
+});
+
+describe('a backup of release 0.7.0', () => {
+  it('opens with its key, its registrations, their health, and its control log', () =>
+    restored('0.7.0', (options) =>
+      withAgents(1, options, async ([{ id, cluster, controller }]) => {
+        expect(id).to.equal('pOO6ipeUDxX9PSnKZdiia+pSX+c=');
+        expect(cluster.get({ name: 'db' })?.data).to.deep.equal({ port: 5432 });
+        expect(cluster.services.names).to.have.members(['sql', 'web']);
+        expect(cluster.healthOf({ name: 'drained' })?.health.status).to.equal('maintenance');
+        expect(controller?.log?.known()[2]).to.include({ type: 'join', node: id });
+      }),
+    ));
 });
