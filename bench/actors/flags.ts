@@ -1,4 +1,4 @@
-// The flags of `rooms`.
+// The flags of `actors`.
 
 import {
   choice,

@@ -81,7 +81,7 @@ function besideProxy(): Promise<Figure[]> {
         least: 0.8,
       },
       {
-        name: "the proxy's processor time over the host's",
+        name: "the proxy's CPU time over the host's",
         value: of(({ bare, ours }) => bare.cpuMs / ours.cpuMs),
         unit: '',
       },

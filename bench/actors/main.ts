@@ -36,5 +36,5 @@ export async function run(parameters: Parameters): Promise<void> {
   const runs: Record<string, Run> = {};
   for (const name of parameters.parts) runs[name] = { figures: await parts[name](parameters) };
   printFigures(runs);
-  record(parameters.json, { bench: 'rooms', parameters, runs });
+  record(parameters.json, { bench: 'actors', parameters, runs });
 }

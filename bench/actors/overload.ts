@@ -1,4 +1,4 @@
-// Hosts on a processor quota are overloaded by a pause or by kills, under traffic that does not slow down for them. The
+// Hosts on a CPU quota are overloaded by a pause or by kills, under traffic that does not slow down for them. The
 // same job on Redis runs at the same relative load, and on an earlier release with the same quota.
 
 import { type ChildProcess, spawn } from 'node:child_process';

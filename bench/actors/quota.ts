@@ -1,4 +1,4 @@
-// A processor quota for a process, as a container has one. It needs no privileges.
+// A CPU quota for a process, as a container has one. It needs no privileges.
 
 import type { ChildProcess } from 'node:child_process';
 import { cpuMsOf } from '../../test/support/processes/processor-time.js';

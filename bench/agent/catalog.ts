@@ -15,7 +15,7 @@ export interface Size {
 
 export class Catalog {
   readonly size: Size;
-  /** Processor time that the server has used, in milliseconds. */
+  /** CPU time that the server has used, in milliseconds. */
   readonly cpuMs: () => number;
   readonly #client: Client;
 

@@ -1,4 +1,4 @@
-// The processor time of two servers for the same work: an agent beside Consul, a smaller agent, or an
+// The CPU time of two servers for the same work: an agent beside Consul, a smaller agent, or an
 // agent of an earlier release.
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -28,7 +28,7 @@ const GATES: Partial<Record<WorkName, number>> = {
 const RELEASED_GATES = Object.fromEntries(Object.keys(GATES).map((name) => [name, 1.1]));
 const GROWTH = 10;
 const GROWTH_GATES: Partial<Record<WorkName, number>> = { instance: 1.5, renew: 1.5, register: 1.5 };
-/** A warm-up ends after this time, or when the server has used this much processor time. */
+/** A warm-up ends after this time, or when the server has used this much CPU time. */
 const WARM_UP = { ms: 5_000, cpuMs: 2_000 };
 /** A server is idle when it uses less than `cpuMs` in `ms`. */
 const IDLE = { ms: 100, cpuMs: 2, tries: 20 };
@@ -125,7 +125,7 @@ async function compare(catalogs: Record<string, Catalog>, gates: typeof GATES, {
     ratios.push({ name, value: first / second, unit: '×', most });
   }
   printTable([
-    ['processor time, µs each', ...Object.keys(catalogs)],
+    ['CPU time, µs each', ...Object.keys(catalogs)],
     ...Object.entries(micros).map(([name, times]) => [name, ...times.map((time) => digits(time, 0))]),
   ]);
   return { micros, ratios };

@@ -11,7 +11,7 @@ const PATIENCE_MS = 30_000;
 interface Run {
   /** Requests a second. */
   readonly rate: number;
-  /** Processor time of the server for one of them, which other processes hardly change. */
+  /** CPU time of the server for one of them, which other processes hardly change. */
   readonly cpuMicros: number;
 }
 
@@ -48,7 +48,7 @@ export async function measureFind(given: { seconds: number; runs: number }): Pro
     ];
     console.log(`find of a known id / wrk -c${CONNECTIONS}, ${given.seconds} s, median of ${given.runs}`);
     printTable([
-      ['', 'a second', 'processor, µs'],
+      ['', 'a second', 'CPU, µs'],
       row('a route of hono alone', 'bare'),
       row('GET /v1/find/ID', 'agent'),
       ['ratio', digits(ratio, 2), digits(of('bare', 'cpuMicros') / of('agent', 'cpuMicros'), 2)],

@@ -14,6 +14,6 @@ export async function measureKills(given: { kills: number; seed: number }): Prom
     { name: 'of them lost', value: lost.length, unit: '', most: 0 },
     { name: 'damaged files', value: damaged, unit: '', most: 0 },
     { name: 'serving again, the slowest', value: slowestStartMs / 1_000, unit: 's', most: 2 },
-    { name: 'processor time until then, the most', value: mostStartCpuMs / 1_000, unit: 's' },
+    { name: 'CPU time until then, the most', value: mostStartCpuMs / 1_000, unit: 's' },
   ]);
 }

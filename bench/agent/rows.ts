@@ -47,7 +47,7 @@ async function restart(name: string, folder: string, listen: string, count: numb
     const stalls = readFileSync(log, 'utf8').match(/(?<=^stall )\S+/gm);
     return [
       { name, value: agent.startMs / 1_000, unit: 's', most: 3 },
-      { name: '  processor time until then', value: agent.startCpuMs / 1_000, unit: 's' },
+      { name: '  CPU time until then', value: agent.startCpuMs / 1_000, unit: 's' },
       { name: '  longest stall of the event loop', value: Number(stalls?.at(-1)), unit: 'ms', most: 100 },
       {
         name: '  a page of 100 from anywhere, p99',

@@ -9,7 +9,7 @@ import { serveCalls } from '../../test/support/processes/child.js';
 type HttpLimits = NonNullable<Parameters<typeof startAgent>[0]['http']['limits']>;
 
 const calls = {
-  /** Processor time of the process, in microseconds. */
+  /** CPU time of the process, in microseconds. */
   cpu: async () => {
     const { user, system } = process.cpuUsage();
     return user + system;

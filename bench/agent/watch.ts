@@ -41,7 +41,7 @@ export async function measureWatch(given: {
       ['GET /v1/watch', ...[ms.p50, ms.p99, ms.max, changes, missed].map((value) => digits(value, 0))],
     ]);
     printTable([
-      ['processor', 'ms a change'],
+      ['CPU', 'ms a change'],
       ['the agent', digits(cpuMs.agent, 1)],
       ['all watchers', digits(cpuMs.watchers, 1)],
     ]);

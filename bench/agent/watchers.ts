@@ -9,7 +9,7 @@ export interface Heard {
   readonly samples: readonly number[];
   readonly missed: number;
   readonly changes: number;
-  /** Processor time for one change, in milliseconds: of the agent, and of all watchers. */
+  /** CPU time for one change, in milliseconds: of the agent, and of all watchers. */
   readonly cpuMs: { readonly agent: number; readonly watchers: number };
 }
 
@@ -136,7 +136,7 @@ serve(async (given: { url: string; watchers: number; changes: number; seconds: n
   };
 });
 
-/** Processor time until now. */
+/** CPU time until now. */
 async function cpuMs(url: string): Promise<Heard['cpuMs']> {
   const text = await (await fetch(`${url}/metrics`)).text();
   const seconds = Number(/^process_cpu_seconds_total (\S+)/m.exec(text)?.[1]);

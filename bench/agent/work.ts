@@ -1,4 +1,4 @@
-// The kinds of work whose processor time is compared. bench/AGENT.md describes each.
+// The kinds of work whose CPU time is compared. bench/AGENT.md describes each.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -27,7 +27,7 @@ export async function measureWrites(given: { writes: number }): Promise<readonly
     const answered = await rate(urls.bare, given.writes, 'bare');
     return gate(`writes / ${CLIENTS} clients`, [
       { name: 'registrations on the disk', value: kept, unit: 'a second', least: 3_000 },
-      { name: 'processor time of the agent', value: cpuMs / given.writes, unit: 'ms each' },
+      { name: 'CPU time of the agent', value: cpuMs / given.writes, unit: 'ms each' },
       { name: 'a route of hono alone', value: answered, unit: 'a second' },
     ]);
   } finally {

@@ -49,7 +49,7 @@ export function printOutcome(outcome: Outcome): void {
       `${digits(dials, 1)} dials; ${digits(mostDials, 0)} dials at most`,
   );
   console.log(
-    `processor ${digits(speed.processorMs / 1_000, 1)} s, ${digits(speed.events, 0)} events, trace ${outcome.traceHash}`,
+    `CPU ${digits(speed.processorMs / 1_000, 1)} s, ${digits(speed.events, 0)} events, trace ${outcome.traceHash}`,
   );
   if (left.timers + left.openEnds > 0) console.log(`LEFT behind by closed nodes: ${JSON.stringify(left)}`);
 }

@@ -1,4 +1,4 @@
-// The processor time of a claim among 20 nodes, beside a create-if-absent transaction at three etcd servers.
+// The CPU time of a claim among 20 nodes, beside a create-if-absent transaction at three etcd servers.
 // It counts all that take part: this process with the nodes or the client, and the servers.
 
 import { setTimeout as sleep } from 'node:timers/promises';

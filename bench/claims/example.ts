@@ -19,7 +19,7 @@ const READ_MS = 50;
 export async function example({ seed }: Parameters): Promise<Figure[]> {
   const random = new SeededRandom(seed);
   const processes = new ExampleProcesses();
-  // The living hosts, each with its running actors.
+  // The live hosts, each with its running actors.
   const hosts = new Map<ExampleNode, Set<string>>();
   const anyHost = () => [...hosts.keys()][random.integer(hosts.size)] as ExampleNode;
   const counts = { doubled: 0, failed: 0, calls: 0, slowestMs: 0, withRetriesMs: 0 };
@@ -80,6 +80,6 @@ export async function example({ seed }: Parameters): Promise<Figure[]> {
       value: counts.withRetriesMs / 1_000,
       unit: 's',
     },
-    { name: 'actors that ran at two living hosts', value: counts.doubled, unit: '', most: 0 },
+    { name: 'actors that ran at two live hosts', value: counts.doubled, unit: '', most: 0 },
   ];
 }

@@ -1,4 +1,4 @@
-// The flags of `actors`.
+// The flags of `claims`.
 
 import { choices, file, type Given, integer, seed } from '../../test/support/runs/flags.js';
 

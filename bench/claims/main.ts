@@ -1,4 +1,4 @@
-// Claims and watches: races, take-overs and notices in virtual time; cost and size over TCP.
+// Claims and watches: races, takeovers and notices in virtual time; cost and size over TCP.
 
 import { printFigures, type Run } from '../../test/support/runs/figures.js';
 import { record } from '../../test/support/runs/results.js';
@@ -18,5 +18,5 @@ export async function run(parameters: Parameters): Promise<void> {
   const runs: Record<string, Run> = {};
   for (const name of parameters.parts) runs[name] = { figures: await parts[name](parameters) };
   printFigures(runs);
-  record(parameters.json, { bench: 'actors', parameters, runs });
+  record(parameters.json, { bench: 'claims', parameters, runs });
 }

@@ -35,7 +35,7 @@ async function measure(actors: number, seed: number) {
     return bytes;
   };
   const missed = async () => {
-    // The repairs of all nodes share a few cores, and would make living nodes look silent.
+    // The repairs of all nodes share a few cores, and would make live nodes look silent.
     for (let before = 0, waits = 0; cpuMs() - before > 1_500 && waits < 60; waits++) {
       before = cpuMs();
       await sleep(3_000);
@@ -67,7 +67,7 @@ export async function million({ actors, seed }: Parameters): Promise<Figure[]> {
   for (const reason of new Set([...all.missed, ...all.missedAfter])) console.error(`a find gave ${reason}`);
   return [
     { name: 'actors', value: actors, unit: '' },
-    { name: 'processor time to register one', value: all.registerMs / actors, unit: 'ms', most: 0.25 },
+    { name: 'CPU time to register one', value: all.registerMs / actors, unit: 'ms', most: 0.25 },
     {
       name: 'all of them, over a tenth of them',
       value: all.registerMs / tenth.registerMs,

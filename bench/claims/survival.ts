@@ -1,4 +1,4 @@
-// How many actors of living hosts are missed just after a share of 100 nodes has been killed at once.
+// How many actors of live hosts are missed just after a share of 100 nodes has been killed at once.
 
 import type { Figure } from '../../test/support/runs/figures.js';
 import { SimulatedGroup } from '../../test/support/simulated-group.js';

@@ -14,7 +14,7 @@ export const flags = {
   samples: integer(5, 10_000, 'of each operation', 50),
   'round-trip': integer(1, 1_000, 'milliseconds between two nodes and back', 50),
   secret: flag('the group has a secret'),
-  idle: flag('measures an idle hour instead: dials, heap and processor time'),
+  idle: flag('measures an idle hour instead: dials, heap and CPU time'),
   released: text('with --idle, a built clone of an earlier release, which is measured too'),
   seed: seed(1),
   json: file('where the results are written'),

@@ -39,7 +39,7 @@ export async function measureRandomNames({ flood, names }: { flood: number; name
     const figures = [
       { name: 'random names a second', value: Math.round(sent / flood), unit: '' },
       { name: '  answered', value: (100 * answered) / sent, unit: '%' },
-      { name: '  processor time for each answer', value: (cpuMs * 1_000) / answered, unit: 'µs' },
+      { name: '  CPU time for each answer', value: (cpuMs * 1_000) / answered, unit: 'µs' },
       { name: '  share of a core', value: cpuMs / flood / 10, unit: '%' },
       { name: `lookups a second, after the first ${BURST}`, value: lookups / seconds, unit: '', most: 10 },
       { name: 'memory after the first third', value: mebibytes[0] as number, unit: 'MiB' },

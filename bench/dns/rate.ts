@@ -29,7 +29,7 @@ interface Sample {
   readonly server: string;
   /** Answers a second. */
   readonly rate: number;
-  /** Answers for each second of the server's processor time, which other programs hardly change. */
+  /** Answers for each second of the server's CPU time, which other programs hardly change. */
   readonly cpuRate: number;
 }
 
@@ -83,7 +83,7 @@ function report(samples: readonly Sample[], servers: readonly string[]): Figure[
   const of = (type: string, server: string, figure: 'rate' | 'cpuRate') =>
     median(samples.filter((one) => one.type === type && one.server === server).map((one) => one[figure]));
   printTable([
-    ['answers', ...TYPES.flatMap((type) => [`${type}, a second`, 'a processor second'])],
+    ['answers', ...TYPES.flatMap((type) => [`${type}, a second`, 'a CPU second'])],
     ...servers.map((server) => [
       server,
       ...TYPES.flatMap((type) => [of(type, server, 'rate'), of(type, server, 'cpuRate')]).map((n) =>
@@ -97,7 +97,7 @@ function report(samples: readonly Sample[], servers: readonly string[]): Figure[
       const ratio = (figure: 'rate' | 'cpuRate') => of(type, 'disgover', figure) / of(type, other, figure);
       return [
         { name: `${type} answers a second, beside ${other}`, value: ratio('rate'), unit: '×', least },
-        { name: '  a processor second', value: ratio('cpuRate'), unit: '×' },
+        { name: '  a CPU second', value: ratio('cpuRate'), unit: '×' },
       ];
     }),
   );

@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { RealProcess } from '../../test/support/processes/real-process.js';
 
 export interface Program {
-  /** Processor time that it has used, in milliseconds. */
+  /** CPU time that it has used, in milliseconds. */
   cpuMs(): number;
   end(): Promise<void>;
 }

@@ -101,7 +101,7 @@ const units: Readonly<Record<Kind, string>> = {
   killed: 's until a member takes it for dead',
   silent: 's until a member takes it for dead',
   update: 'rounds until a member knows it',
-  loss: 'times that a living member is taken for dead',
+  loss: 'times that a live member is taken for dead',
   partition: 's until there is one list',
   load: 'bytes a second, sent and received',
 };

@@ -45,11 +45,11 @@ export async function deploy(parameters: Parameters): Promise<Figure[]> {
     const { actors } = parameters;
     return [
       { name: 'actors that ran twice at once', value: verdict.doubles.length, unit: '', most: 0 },
-      { name: 'living actors that a find missed', value: verdict.misses.length, unit: '', most: 0 },
+      { name: 'live actors that a find missed', value: verdict.misses.length, unit: '', most: 0 },
       // Without this gate, hosts that win no claim would pass the two above.
       { name: 'actors that run at the end', value: fleet.running.size, unit: '', least: 0.9 * actors },
       { name: 'activations', value: verdict.activations, unit: '' },
-      { name: 'finds of living actors', value: verdict.findsOfLiving, unit: '' },
+      { name: 'finds of live actors', value: verdict.findsOfLiving, unit: '' },
       { name: 'slowest close()', value: fleet.slowestCloseMs / 1_000, unit: 's' },
     ];
   } finally {

@@ -141,7 +141,7 @@ export class Fleet {
     await spread(heirs, 'claimAll', free);
   }
 
-  /** Finds and claims drawn names. Nearly all of them have a living owner. */
+  /** Finds and claims drawn names. Nearly all of them have a live owner. */
   async probe(): Promise<void> {
     const drawn = shuffle([...this.#names], this.#random).slice(0, 2 * DRAWN);
     const [toFind, toClaim] = deal(drawn, 2) as [string[], string[]];

@@ -11,7 +11,7 @@ import { latencyMs } from './simulated.js';
 
 const NODES = 20;
 const SETTLE_MS = 40_000;
-/** New names are claimed at this interval, for as long as a take-over takes at least. */
+/** New names are claimed at this interval, for as long as a takeover takes at least. */
 const UNRELATED_EVERY_MS = 250;
 const UNRELATED = 20;
 
@@ -50,7 +50,7 @@ export async function takeover({ takeovers, seed }: Parameters): Promise<Figure[
       const failed = [...taken, ...unrelated].filter(({ isWon }) => !isWon).length;
       figures.push(
         {
-          name: `${title}: ${takeovers} take-overs`,
+          name: `${title}: ${takeovers} takeovers`,
           value: slowest(taken) / 1_000,
           unit: 's',
           most: mostSeconds,

@@ -152,7 +152,7 @@ export async function upgrade({ released, seed: first, seeds }: Parameters): Pro
       },
       { name: '  with the release alone', value: alone.doubles, unit: '' },
       {
-        name: `${title}: living actors that a find missed`,
+        name: `${title}: live actors that a find missed`,
         value: mixed.misses,
         unit: '',
         most: alone.misses,

@@ -10,7 +10,7 @@ export const flags = {
   away: integers(1, 1_999, 'members that are cut off (1, 3 and half of them)', []),
   seconds: integers(1, 3_000, 'how long they are cut off', [3, 30, 120, 600]),
   control: flag('with a control plane, whose heralds are watched'),
-  progress: flag('print each step with the processor time so far'),
+  progress: flag('print each step with the CPU time so far'),
   seed: seed(1),
   json: file('where the figures are written'),
 };

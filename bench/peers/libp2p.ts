@@ -20,7 +20,7 @@ interface Tuning {
 }
 
 /**
- * The setting that takes the least processor time. By default, a query starts with 20 requests, and each connection is
+ * The setting that takes the least CPU time. By default, a query starts with 20 requests, and each connection is
  * pinged every 10 s, which would count towards whichever call is being timed.
  */
 const CHEAPEST: Tuning = {

@@ -1,4 +1,4 @@
-// Processor time with `maxLeaseMs` and without it, at the same quorum and lease. Two groups take turns, so noise hits both.
+// CPU time with `maxLeaseMs` and without it, at the same quorum and lease. Two groups take turns, so noise hits both.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Disgover } from '../../test/support/built/disgover.js';

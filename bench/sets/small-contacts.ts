@@ -1,4 +1,4 @@
-// The processor time for ordinary contacts, beside that of a release. The two take turns, so that noise hits both.
+// The CPU time for ordinary contacts, beside that of a release. The two take turns, so that noise hits both.
 
 import type * as built from '../../test/support/built/disgover.js';
 import { exportsOf, type Packages } from '../../test/support/built/released.js';

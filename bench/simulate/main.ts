@@ -114,7 +114,7 @@ function print(
     `network: ${digits(frames, 0)} frames, ${digits(bytes / 2 ** 20, 1)} MiB, ${digits(dials, 0)} dials, ${digits(lost, 0)} lost`,
   );
   console.log(
-    `simulator: ${digits(result.virtualMs / 1_000, 0)} s of virtual time in ${digits(wallMs / 1_000, 1)} s (processor ${digits(processorMs / 1_000, 1)} s), ` +
-      `${digits(result.events, 0)} events, ${digits(result.events / (processorMs / 1_000), 0)} a processor second, ${digits(rssBytes / 2 ** 20, 0)} MiB`,
+    `simulator: ${digits(result.virtualMs / 1_000, 0)} s of virtual time in ${digits(wallMs / 1_000, 1)} s (CPU ${digits(processorMs / 1_000, 1)} s), ` +
+      `${digits(result.events, 0)} events, ${digits(result.events / (processorMs / 1_000), 0)} a CPU second, ${digits(rssBytes / 2 ** 20, 0)} MiB`,
   );
 }

@@ -1,4 +1,4 @@
-// Processor time of a process that imports a library, and of one that also finds one id and ends.
+// CPU time of a process that imports a library, and of one that also finds one id and ends.
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -20,7 +20,7 @@ export const flags = {
   json: file('where the results are written'),
 };
 
-/** The least ratios of dht-rpc's processor time to ours. */
+/** The least ratios of dht-rpc's CPU time to ours. */
 const GATES = { import: 1, client: 0.65 };
 const NETWORK_TIMEOUT_MS = 600_000;
 const CLIENT_TIMEOUT_MS = 60_000;
@@ -110,7 +110,7 @@ function report(
   const [theirs, ours] = libraries.map(({ ms }) => ms) as [Times, Times];
   const cases = ['import', 'client'] as const;
   console.log(
-    `start / processor time beyond an empty Node (${digits(emptyMs, 0)} ms); medians of ${rounds}; ${nodes} nodes`,
+    `start / CPU time beyond an empty Node (${digits(emptyMs, 0)} ms); medians of ${rounds}; ${nodes} nodes`,
   );
   printTable([
     ['', ...cases.flatMap((one) => [`${one}, ms`, 'dht-rpc ÷ this'])],
