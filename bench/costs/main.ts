@@ -1,4 +1,4 @@
-// Processor time and memory of disgover's main operations, beside those of other libraries in the same run.
+// CPU time and memory of disgover's main operations, beside those of other libraries in the same run.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { packagesOf } from '../../test/support/built/released.js';
@@ -7,6 +7,8 @@ import { choices, file, type Given, integer, text } from '../../test/support/run
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { record } from '../../test/support/runs/results.js';
 import { median } from '../../test/support/runs/stats.js';
+import { descriptorBudget } from '../../transports/sockets/idle-sockets.js';
+import { checkNodesFit } from './descriptors.js';
 import type { Command, Cost, Step } from './network.js';
 
 const PEERS = ['dht-rpc', 'dht-rpc-tuned', 'libp2p', 'libp2p-tuned', 'disgover-tls'] as const;
@@ -18,7 +20,7 @@ const ADAPTERS: Readonly<Record<string, string>> = {
 };
 
 export const flags = {
-  nodes: integer(32, 1_000, 'nodes', 128),
+  nodes: integer(32, 1_000, 'nodes; they need the square of this in file descriptors', 64),
   entities: integer(4, 100, 'entities of each node', 10),
   peers: choices(PEERS, 'the libraries to compare with', ['dht-rpc', 'dht-rpc-tuned']),
   rounds: integer(1, 15, 'networks of each library; a figure is their median', 3),
@@ -36,7 +38,8 @@ const ROWS: Readonly<Record<Step, string>> = {
   settledResident: 'resident memory then, KiB',
   settledLinks: 'open connections then',
   settledTable: 'routing table then, entries',
-  register: 'register, cold, cpu µs',
+  register: 'first register, cold, cpu µs',
+  registerWarm: 'register, once the holders are met, cpu µs',
   findCold: 'find of an entity, cold, cpu µs',
   findTrusting: 'the same with maxAgeMs: Infinity, cpu µs',
   miss: 'absent id, cold, cpu µs',
@@ -51,7 +54,8 @@ const GROUPS: readonly (readonly Step[])[] = [
   ['settledMemory', 'settledResident', 'settledLinks', 'settledTable', 'register'],
   ['findCold'],
   ['findTrusting'],
-  ['miss', 'findYoung', 'findOld'],
+  // The warm registers come last, because the connections that they open would make the finds cheaper.
+  ['miss', 'findYoung', 'findOld', 'registerWarm'],
 ];
 /** The machine's speed drifts by more than two builds differ, so the networks take many short turns at the cached find. */
 const CACHED_TURNS = 15;
@@ -67,6 +71,7 @@ interface Network {
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
   const { nodes, entities, peers, rounds, silence, released, json } = parameters;
+  checkNodesFit(nodes, descriptorBudget());
   const folder = released && packagesOf(released, '').old;
   const libraries = ['disgover', ...peers, ...(folder ? ['released'] : [])];
   // Each round begins with another library, so that no library is always the first to work after a silence.
@@ -107,8 +112,8 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   const others = libraries.slice(1);
   const rowsOf = (title: string, step: Step, what: keyof Cost) => {
     const ours = medianOf('disgover', step, what);
-    if (what === 'requests' && ours === 0) return [];
-    const places = what === 'requests' ? 1 : 0;
+    if (what !== 'value' && ours === 0) return [];
+    const places = what === 'value' ? 0 : 2;
     const cells = (figure: number) =>
       figure === 0 ? ['', ''] : [digits(figure, places), digits(figure / ours, 2)];
     return [[title, digits(ours, places), ...others.flatMap((name) => cells(medianOf(name, step, what)))]];
@@ -121,6 +126,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
     ...(Object.entries(ROWS) as [Step, string][]).flatMap(([step, title]) => [
       ...rowsOf(title, step, 'value'),
       ...rowsOf('  requests', step, 'requests'),
+      ...rowsOf('  dials', step, 'dials'),
     ]),
   ]);
   const results = networks.map(({ library, figures }) => ({ library, ...figures }));

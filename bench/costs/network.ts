@@ -1,5 +1,6 @@
 // The process of one network in `costs`. It runs the step that it is asked for, and answers with its cost.
 
+import { subscribe } from 'node:diagnostics_channel';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { shuffle } from '../../test/support/choose.js';
@@ -26,10 +27,12 @@ export interface Command {
 
 /** For each node or call. */
 export interface Cost {
-  /** Memory in KiB, a count, or µs of processor time. */
+  /** Memory in KiB, a count, or µs of CPU time. */
   readonly value: number;
   /** That all nodes have sent during a call. */
   readonly requests?: number;
+  /** The TCP connections that all nodes have opened during a call. */
+  readonly dials?: number;
 }
 
 interface Find {
@@ -46,12 +49,19 @@ const COLD_FINDS = 2;
 const CACHED_FINDS = 50_000;
 /** Copies need a confirmation after 30 s. */
 const AGING_MS = 31_000;
+/** Nodes have met their holders when a register takes fewer dials than this, on average. */
+const WARM_DIALS = 0.2;
+const MAX_WARM_UPS = 25;
+/** Timed registers by each node after that. */
+const WARM_REGISTERS = 2;
 
 let library: Library;
 let nodes: readonly PeerNode[];
 let usedBefore: Awaited<ReturnType<typeof used>>;
 /** The finds of entities, by node. */
 const finds = new Map<PeerNode, Find[]>();
+let dials = 0;
+subscribe('net.server.socket', () => dials++);
 
 const steps = {
   async join(command: Command): Promise<Cost> {
@@ -79,12 +89,15 @@ const steps = {
 
   async register({ entities }: Command): Promise<Cost> {
     const ids: string[] = [];
-    const figure = await timedCalls(nodes.length, async () => {
-      for (const node of nodes) ids.push(await node.register());
-    });
-    while (ids.length < entities * nodes.length) for (const node of nodes) ids.push(await node.register());
+    const figure = await register(1, ids);
+    await register(entities - 1, ids);
     planFinds(ids);
     return figure;
+  },
+
+  async registerWarm(): Promise<Cost> {
+    for (let i = 0; i < MAX_WARM_UPS; i++) if ((await register(1)).dials < WARM_DIALS) break;
+    return register(WARM_REGISTERS);
   },
 
   findCold: () => find(some(0, COLD_FINDS)),
@@ -161,6 +174,13 @@ function some(from = 0, to?: number): readonly Find[] {
   );
 }
 
+/** Each node registers `count` new entities, in turn. Their ids are added to `ids`. */
+function register(count: number, ids: string[] = []): Promise<Required<Cost>> {
+  return timedCalls(count * nodes.length, async () => {
+    for (let i = 0; i < count; i++) for (const node of nodes) ids.push(await node.register());
+  });
+}
+
 function find(planned: readonly Find[], maxAgeMs?: number): Promise<Cost> {
   return timedCalls(planned.length, async () => {
     for (const { asker, id, where } of planned) {
@@ -178,10 +198,11 @@ async function timed(count: number, work: () => Promise<unknown>): Promise<Cost>
   return { value: (user + system) / count };
 }
 
-async function timedCalls(count: number, work: () => Promise<unknown>): Promise<Cost> {
+async function timedCalls(count: number, work: () => Promise<unknown>): Promise<Required<Cost>> {
   const sent = () => nodes.reduce((sum, node) => sum + (node.requests?.() ?? 0), 0);
-  const before = sent();
-  return { ...(await timed(count, work)), requests: (sent() - before) / count };
+  const before = { sent: sent(), dials };
+  const { value } = await timed(count, work);
+  return { value, requests: (sent() - before.sent) / count, dials: (dials - before.dials) / count };
 }
 
 serve((command: Command) => steps[command.step](command));

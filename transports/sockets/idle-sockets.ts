@@ -38,6 +38,11 @@ export function makeRoomFor(socket: Socket): void {
   if (idleLinks.size > 0) closeExcessAt(descriptorOf(socket));
 }
 
+/** How many descriptors the process may use before idle connections close. */
+export function descriptorBudget(): number {
+  return Math.min(Math.floor(BUDGET_SHARE * descriptorLimit()), MAX_BUDGET);
+}
+
 function forget(socket: Socket): void {
   idleLinks.delete(socket);
   if (idleLinks.size > 0) return;
@@ -66,8 +71,7 @@ function closeExcessAt(descriptor: number): void {
 
 /** By how many the descriptors up to this one exceed the budget. If its number is unknown, only idle sockets count. */
 function excessAt(descriptor: number): number {
-  const budget = Math.min(Math.floor(BUDGET_SHARE * descriptorLimit()), MAX_BUDGET);
-  return Math.max(descriptor, idleLinks.size) + 1 - budget;
+  return Math.max(descriptor, idleLinks.size) + 1 - descriptorBudget();
 }
 
 /** Whether a certificate of the peer expires within that time. Only a new handshake would notice it. */

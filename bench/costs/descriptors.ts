@@ -1,0 +1,16 @@
+// The nodes of one process share its budget of file descriptors. Beyond that budget, disgover closes idle connections,
+// which nodes in separate processes would keep. `costs` would then count too many dials and too little memory.
+
+import { UsageError } from '../../test/support/runs/usage-error.js';
+
+/** For Node.js itself, and for dial-backs in flight. */
+const SPARE_DESCRIPTORS = 100;
+
+/** @throws UsageError unless each node can have a listener, and a connection to every other node. */
+export function checkNodesFit(nodes: number, budget: number): void {
+  const most = Math.floor(Math.sqrt(Math.max(0, budget - SPARE_DESCRIPTORS)));
+  if (nodes > most)
+    throw new UsageError(
+      `--nodes: at most ${most}, because this process closes idle connections beyond ${budget} file descriptors (see ulimit -n)`,
+    );
+}
