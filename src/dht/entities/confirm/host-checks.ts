@@ -45,6 +45,8 @@ interface HostQueue {
   askedAt: number;
   /** How many batches have shown that the process behind the copies still runs. */
   confirmedBatches: number;
+  /** The node that has confirmed the last of them. A successor at the address vouches for no copy of its predecessor. */
+  confirmedBy?: HostCopy['host'];
 }
 
 interface Failure {
@@ -97,7 +99,7 @@ export class HostChecks {
     const failure = this.#recentFailures.get(hostKey);
     const failureLifetimeMs = Math.min(times.silentHostMs, Math.max(maxFailureAgeMs, times.minSilentHostMs));
     if (failure === undefined || this.#now - failure.failedAt >= failureLifetimeMs)
-      return this.#withTimeLimit(this.ask(copy), hostKey, waitMs);
+      return this.#askWithTimeLimit(copy, hostKey, waitMs);
     // A caller that needs a fresh result accepts a cached failure only briefly, so refresh it in the background.
     // Otherwise thousands of claims could have to wait for the same host to time out again.
     const needsFreshResult = failureLifetimeMs === times.minSilentHostMs;
@@ -137,19 +139,18 @@ export class HostChecks {
    * meanwhile. If it has confirmed other copies, it is merely busy, so the result is TRUSTED: the copy was not
    * checked, but there is no reason to doubt it.
    */
-  #withTimeLimit(
-    confirmation: Promise<Confirmation>,
-    hostKey: string,
-    waitMs: number,
-  ): Promise<Confirmation> {
+  #askWithTimeLimit(copy: HostCopy, hostKey: string, waitMs: number): Promise<Confirmation> {
     const { alarms } = this.#deps;
+    const confirmation = this.ask(copy);
     const queue = this.#queues.get(hostKey) as HostQueue;
     const confirmedBatchesAtStart = queue.confirmedBatches;
     const deadline = this.#now + waitMs;
     return new Promise((resolve) => {
       // Count `waitMs` from when the pending PING was sent, which may be before this call.
       let alarm = alarms.at(queue.askedAt + waitMs, () => {
-        const hasHostResponded = queue.confirmedBatches > confirmedBatchesAtStart;
+        const hasHostResponded =
+          queue.confirmedBatches > confirmedBatchesAtStart &&
+          queue.confirmedBy === (copy.host ?? queue.confirmedBy);
         if (hasHostResponded) alarm = alarms.at(deadline, () => resolve(TRUSTED));
         else resolve(SILENT);
       });
@@ -168,7 +169,10 @@ export class HostChecks {
       try {
         await this.#askAboutBatch(batch, queue.askedAt);
         this.#recentFailures.delete(hostKey);
-        if (await isFromRunningHost(batch)) queue.confirmedBatches++;
+        const confirmed = await confirmedByRunningHost(batch);
+        if (confirmed === undefined) continue;
+        queue.confirmedBatches++;
+        queue.confirmedBy = confirmed.host;
       } catch (error) {
         const confirmation = this.#recordFailure(hostKey, error);
         for (const check of [...batch, ...queue.unsentChecks.values()]) check.resolve(confirmation);
@@ -222,9 +226,9 @@ export class HostChecks {
 }
 
 /** A new process at the host's address responds too, but gives no reason to trust the copies of the old one. */
-async function isFromRunningHost(batch: readonly Check[]): Promise<boolean> {
+async function confirmedByRunningHost(batch: readonly Check[]): Promise<HostCopy | undefined> {
   const types = (await Promise.all(batch.map(({ promise }) => promise))).map(({ type }) => type);
-  return types.includes('confirmed') && !types.includes('silent');
+  return types.includes('silent') ? undefined : batch[types.indexOf('confirmed')]?.copy;
 }
 
 /** Queues a check of the copy. Callers that ask about an identical contact share one check. */

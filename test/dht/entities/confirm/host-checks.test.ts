@@ -158,6 +158,18 @@ describe('HostChecks', () => {
       });
     });
 
+  it("does not trust a dead host's copy because a slow successor at its address has confirmed its own", async () => {
+    const world = new AskedHosts();
+    const old = world.copy(hostedAt('host', { data: 'old' }), 0, { host: encodedNodeOf('predecessor').id });
+    world.answerMs = 800;
+    world.answers.set('host', answerAbout(hostedAt('host')));
+    await world.runtime.run(async () => {
+      void world.hostChecks.ask(world.copy(hostedAt('host')));
+      await world.runtime.sleep(100);
+      expect((await world.hostChecks.askWithin(old, 1_000, 0)).type).to.equal('silent');
+    });
+  });
+
   it('reports an internal error, and does not reject', async () => {
     const world = new AskedHosts();
     const bug = new TypeError('a bug');
