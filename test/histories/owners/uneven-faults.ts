@@ -120,7 +120,8 @@ export const unevenFaults: Record<UnevenFault, Action> = {
     if (owner === undefined || owner.isClientOnly || !scene.model.isQuiet()) return;
     const [forMs, losesLinks] = [choose([8_000, 25_000, BROKEN_MS]), choose([true, false])];
     scene.note(owner, `accepts no connections for ${forMs} ms${losesLinks ? ', and loses its links' : ''}`);
-    const end = beginAbsence(scene, [owner], 'busy');
+    // Only a lease makes an owner dial. Without one, and without links, nobody may hear from it.
+    const end = beginAbsence(scene, [owner], losesLinks && !scene.history.hasLeases ? 'slow' : 'busy');
     scene.backlogged.add(owner.address);
     if (losesLinks) scene.group.breakLinks(owner.address);
     takeOver(scene, choose, [owner]);
