@@ -97,7 +97,7 @@ export class Answers {
   }
 
   #handleRefusals(response: Nodes, holder: EncodedContact, sentContacts: readonly EncodedContact[]): void {
-    if (response.dialBackFailed) this.#onHolderCannotReachUs(sentContacts[0] as EncodedContact, holder);
+    if (response.dialBackFailed) this.#onHolderCannotReachUs(sentContacts, holder);
     for (const ourContact of contactsAt(response.declined, sentContacts))
       this.#onHolderFull(ourContact, holder);
     for (const ourContact of contactsAt(response.setFull, sentContacts))
@@ -106,8 +106,9 @@ export class Answers {
       this.handleRejection(ourContact, 'CLAIM_LOST');
   }
 
-  #onHolderCannotReachUs(ourContact: EncodedContact, holder: EncodedContact): void {
-    this.#deps.onNotHeld(ourContact, holder, 'DIAL_FAILED');
+  #onHolderCannotReachUs(sentContacts: readonly EncodedContact[], holder: EncodedContact): void {
+    for (const sent of sentContacts) this.#deps.onNotHeld(sent, holder, 'DIAL_FAILED');
+    const ourContact = sentContacts[0] as EncodedContact;
     const refusalCount = this.#countRefusal(ourContact, 'DIAL_FAILED');
     if (this.#isMajority(refusalCount)) this.#deps.onRejected(ourContact, 'DIAL_FAILED');
   }

@@ -49,6 +49,12 @@ describe('Answers', () => {
     expect(rejected).to.deep.equal([[a.id, 'DIAL_FAILED']]);
   });
 
+  it('reports each contact of a batch whose holder cannot reach this node', () => {
+    const { hear, notHeld } = announced();
+    hear({ dialBackFailed: true });
+    expect(notHeld).to.have.length(2);
+  });
+
   it('rejects the contacts that a holder calls taken over, and ignores an index without one', () => {
     const { b, hear, rejected } = announced();
     hear({ takenOver: [1, 7] });
