@@ -145,7 +145,10 @@ describe('a registration that other nodes refuse to hold', () => {
       await host.register({ id: idOf('another') });
       await nodes.runtime.sleep(60_000);
       expect(await nodes.get('node-1').find(id)).to.equal(undefined);
-      expect(refused.map(({ id, code }) => [id, code])).to.deep.equal([[id, 'DIAL_FAILED']]);
+      expect(refused.map(({ id, code }) => [id, code])).to.deep.equal([
+        [id, 'DIAL_FAILED'],
+        [idOf('another'), 'DIAL_FAILED'],
+      ]);
     });
   });
 });
