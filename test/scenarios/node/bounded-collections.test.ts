@@ -11,7 +11,7 @@ const LONG_MS = 4_000_000;
 
 /** These keep entries for a day, or until they are full: they are bounded by a count. */
 const KEEPS_EXPIRED =
-  /seen-nonces|quarantine|lost-nodes|held-contacts|\/(routing|local-registrations)\.ts:\d+ \(LatestMap\)/;
+  /seen-nonces|quarantine|peer-records|held-contacts|\/(routing|local-registrations)\.ts:\d+ \(LatestMap\)/;
 
 it('the collections of a node do not grow with the number of peers that have come and gone', () =>
   withCensus(async (count) => {
