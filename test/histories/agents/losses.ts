@@ -66,10 +66,10 @@ async function loseDisk(scene: AgentScene, machine: Machine, choose: Choose, val
   const status = await put(scene, sent, sent.entry);
   await world.runtime.sleep(2_000);
   const id = idOf(sent.name);
-  // The backup may also bring back a maintenance of the agent.
-  const contact = () => machine.cluster.get(id) ?? machine.cluster.healthOf(id)?.contact;
-  const isListed = () => (contact()?.data as Data | undefined)?.port === value;
-  const wasListed = status < 300 && machine.cluster.get(id) !== undefined && isListed();
+  // The backup may also bring back a maintenance of the agent. A standby then serves in place of the name.
+  const hasValue = (contact?: { data?: unknown }) => (contact?.data as Data | undefined)?.port === value;
+  const isListed = () => hasValue(machine.cluster.get(id)) || hasValue(machine.cluster.healthOf(id)?.contact);
+  const wasListed = status < 300 && hasValue(machine.cluster.get(id));
   const later = machine.node.id;
   await stop(scene, machine, choose);
   if (choose([false, true])) {
