@@ -100,6 +100,16 @@ export class Arbitration {
     return this.#stateFor(contact.id).hasMerged || this.isSet(contact);
   }
 
+  /**
+   * Lets an undeclared arbiter show that it merges, although this node has seen no two hosts disagree. One that only picks
+   * a winner returns a host's contact unchanged when it gets that contact twice.
+   */
+  probeForMerging(contact: EncodedContact): void {
+    const state = this.#stateFor(contact.id);
+    if (this.#now() >= state.pausedUntil && this.mayBeSet(contact) && !this.isKnownToMerge(contact))
+      this.#callArbiter(state, contact, contact);
+  }
+
   /** Whether the arbiter treats the contact as a set that several hosts add to. The contact must parse. */
   isSet(contact: EncodedContact): boolean {
     const { arbiter, mayMerge } = this.#stateFor(contact.id);

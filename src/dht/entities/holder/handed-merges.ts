@@ -9,7 +9,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { times } from '../../times.js';
-import { asConfirmed, asMerge, type Copy, unconfirmedCopy } from '../contacts/copy.js';
+import { asConfirmed, asMerge, type Copy, isHostCopy, unconfirmedCopy } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import type { HandoffReceiver } from './handoff-receiver.js';
 
@@ -58,6 +58,8 @@ export class HandedMerges {
     if (merge === undefined) return;
     const copies = contacts.copiesOf(id);
     // Any peer can label a contact as merged, so our own arbiter must agree.
+    const hostCopy = copies.find(isHostCopy);
+    if (hostCopy !== undefined) arbitration.probeForMerging(hostCopy.contact);
     const isSet =
       copies.some(({ contact }) => arbitration.mayBeSet(contact)) &&
       contacts.values.isGrowOnlySet([...copies, merge]) &&
