@@ -1,6 +1,10 @@
 // Receives copies from other holders, and stores each one only after its host has confirmed it. A copy
 // that is still waiting is not served, but it keeps this node from saying "not found" or granting a claim.
 // The merge of a set has no host, and goes to `handed-merges.ts` instead.
+//
+// A claim ends with its host's goodbye, whether that arrives before the copy or after it. Otherwise the copy would pass
+// from holder to holder, and the next claim would wait as if the host had crashed. A host says goodbye only to nodes that
+// it has met, so a stranger is asked about its claims at once.
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
@@ -29,6 +33,8 @@ export interface HandoffReceiverDeps {
   /** Whether this node should hold the contact but does not yet. */
   readonly isWanted: (contact: EncodedContact, isFromClosingNode: boolean) => boolean;
   readonly isJoining?: () => boolean;
+  readonly isStranger?: (host: ContactId) => boolean;
+  readonly hasJustLeft?: (host: ContactId, at: EncodedContact) => boolean;
   /**
    * Called for each wanted contact that the arbiter may have merged from several hosts' contacts. Returns whether our
    * arbiter is known to merge such contacts.
@@ -191,7 +197,13 @@ export class HandoffReceiver {
     }
     // A set without running hosts can be fetched only while half of its holders have it, and the next may restart soon.
     const hasSet = handedOver.some((copy, i) => mayBeMerge(copy, handedOver[i + 1]));
-    const shouldWaitForMore = !hasSet && this.#deps.isJoining?.() && this.#queuedBytes < GATHER_BELOW_BYTES;
+    const shouldWaitForMore =
+      !hasSet &&
+      this.#deps.isJoining?.() &&
+      this.#queuedBytes < GATHER_BELOW_BYTES &&
+      !handedOver.some(
+        ({ origin }) => origin?.leaseMs && origin.host && this.#deps.isStranger?.(origin.host),
+      );
     if (shouldWaitForMore) this.#askQueuedHostsLater();
     else this.#askQueuedHosts();
     return true;
@@ -209,6 +221,7 @@ export class HandoffReceiver {
       queued.contact.equals(contact),
     );
     if (isAlreadyQueued || !this.#deps.isWanted(contact, isFromClosingNode)) return;
+    if (origin?.leaseMs && origin.host && this.#deps.hasJustLeft?.(origin.host, contact)) return;
     const isMerge = isPossibleMerge && this.#deps.onPossibleMerge?.(contact, from) && origin && !origin.host;
     if (!isMerge && contact.addresses.length === 0) return;
     if (!isMerge) this.#addCopy(unconfirmedCopy(contact, expiresAt, origin));

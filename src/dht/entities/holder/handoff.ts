@@ -115,6 +115,8 @@ export class Handoff {
       alarms,
       heldBytes: options.heldBytes,
       isJoining: () => this.share.isFetching,
+      isStranger: (id) => this.#deps.routing.get(id) === undefined,
+      hasJustLeft: (host, at) => this.#deps.liveness.hasJustLeft(host, at),
       isWanted: (contact, isFromClosingNode) => this.#isWanted(contact, isFromClosingNode),
       onQueued: (id, isFromClosingNode) => this.#forwardUnconfirmed(id, isFromClosingNode),
       onPossibleMerge: (contact, from) => this.#takeMerge(contact, from),

@@ -95,7 +95,7 @@ export class Liveness {
   recordFailure(node: EncodedContact, error: DisgoverError, isInRoutingTable: boolean): void {
     const now = this.#runtime.now();
     this.records.open(node, isInRoutingTable);
-    const isExpected = !isInRoutingTable && this.#hasJustLeft(node, now);
+    const isExpected = !isInRoutingTable && this.hasJustLeft(node.id, node);
     if (stillCountsAfter(error) && !isExpected) this.#startOrExtendSilence(node, now, isInRoutingTable);
     else if (!this.isGone(node)) this.markGone(node, now);
     // A request that we never sent says nothing about the network.
@@ -104,10 +104,10 @@ export class Liveness {
   }
 
   /** Silence does not undo a goodbye. Later, or at another address, the id may belong to a new process. */
-  #hasJustLeft(node: EncodedContact, now: number): boolean {
-    const record = this.records.get(node);
+  hasJustLeft(id: ContactId, at: EncodedContact): boolean {
+    const [record, now] = [this.records.get({ id }), this.#runtime.now()];
     if (record?.state !== 'gone' || record.leftAt === undefined) return false;
-    return now - record.leftAt < times.silentNodeMs && haveSameAddresses(record.node, node);
+    return now - record.leftAt < times.silentNodeMs && haveSameAddresses(record.node, at);
   }
 
   #startOrExtendSilence(node: EncodedContact, now: number, isInRoutingTable: boolean): void {
@@ -200,7 +200,7 @@ export class Liveness {
     this.records.dropPassing(({ node, state }) =>
       isSilent(state)
         ? now - state.lastFailureAt >= STALE_SILENCE_MS
-        : !this.isQuarantined(node.id) && !this.#hasJustLeft(node, now),
+        : !this.isQuarantined(node.id) && !this.hasJustLeft(node.id, node),
     );
   }
 

@@ -21,7 +21,11 @@ const hostedAt = ({ id, contact: { transport } }: EncodedContact, count: number)
 
 describe('HandoffReceiver', () => {
   /** `answer`: what the host says to each question, in their order. */
-  const world = (answer: (question: number, copy: HostCopy) => Confirmation, heldBytes?: number) => {
+  const world = (
+    answer: (question: number, copy: HostCopy) => Confirmation,
+    heldBytes?: number,
+    deps = {},
+  ) => {
     const runtime = new VirtualRuntime({ seed: 1 });
     const asked: { readonly at: number }[] = [];
     const held: { readonly contact: EncodedContact; readonly ttlMs: number }[] = [];
@@ -33,6 +37,7 @@ describe('HandoffReceiver', () => {
       askHost: async (copy) => answer(asked.push({ at: runtime.now() }), copy),
       askHostWithin: async () => SILENT,
       store: ({ contact, expiresAt }) => held.push({ contact, ttlMs: expiresAt - runtime.now() }),
+      ...deps,
     });
     return { runtime, asked, held, receiver };
   };
@@ -55,6 +60,29 @@ describe('HandoffReceiver', () => {
     // The pauses are of 5 and 10 seconds.
     expect(held).to.have.length(1);
     expect(held[0]?.ttlMs).to.be.closeTo(2_985_000, 2_000);
+  });
+
+  const claims = hostedAt(host, 1).map((copy) => ({
+    ...copy,
+    origin: { stamp: 1, host: host.id, leaseMs: 5_000 },
+  }));
+
+  it('ignores a claim that arrives after the goodbye of its host', () => {
+    const { receiver } = world(() => SILENT, undefined, { hasJustLeft: (id: string) => id === host.id });
+    receiver.enqueue(claims);
+    expect(receiver.size).to.equal(0);
+  });
+
+  it('asks only a stranger about its claims at once while joining', () => {
+    const questions = [true, false].map((isStranger) => {
+      const { receiver, asked } = world(all, undefined, {
+        isJoining: () => true,
+        isStranger: () => isStranger,
+      });
+      receiver.enqueue(claims);
+      return asked.length;
+    });
+    expect(questions).to.deep.equal([1, 0]);
   });
 
   it('gives up a host that never answers', async () => {

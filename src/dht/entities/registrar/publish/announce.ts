@@ -90,6 +90,9 @@ function winnerToForward(id: ContactId, deps: AnnounceDeps): NodesQuery['handedO
   const winner = deps.contacts.livingRival(id);
   // Every holder would fetch a large set in response. New holders get it by handoff.
   if (winner === undefined || winner.contact.isLarge) return undefined;
+  // Holders also report withdrawn versions, so that ours can follow them. Forwarding one would bring it back.
+  const mayBeWithdrawn = !winner.isMerge && winner.host === undefined && winner.seenAt === undefined;
+  if (mayBeWithdrawn) return undefined;
   const ttlMs = Math.min(winner.expiresAt - deps.now(), limits.registrationMs);
   return [{ contact: winner.contact, ttlSeconds: Math.floor(ttlMs / 1_000), origin: winner }];
 }
