@@ -14,7 +14,7 @@ import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarm } from '../../../base/runtime/alarms.js';
 import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Reserve, Unsure } from '../../../base/wire/messages.js';
+import type { Unsure } from '../../../base/wire/messages.js';
 import { isLegacyNewcomer } from '../../entities/confirm/released.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
@@ -22,7 +22,7 @@ import { findClosestNodes } from '../../kademlia/lookup/converge.js';
 import { likelyHolders } from '../../kademlia/lookup/holders.js';
 import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import { RollCall } from '../../kademlia/quorum/roll-call.js';
-import { countVotes, NO_STAMP, type Tally, type VoteKind } from './rounds.js';
+import { countVotes, type DeadOwner, NO_STAMP, type Tally, type VoteKind } from './rounds.js';
 import type { SharedLookups } from './shared-lookups.js';
 import { type Answer, isVote, type VoteRequests } from './vote-requests.js';
 
@@ -66,7 +66,8 @@ const isAmong = (nodes: readonly EncodedContact[], { id }: EncodedContact) =>
 export class Ballot {
   readonly #deps: BallotDeps;
   readonly #shared: SharedRequests;
-  readonly #claim: Omit<Reserve, 'closer'>;
+  readonly #id: ContactId;
+  readonly #dead: DeadOwner;
   readonly #target: { readonly id: Uint8Array };
   readonly #key: Key;
   /** Has an entry for each node that was asked to vote. The entry is `silent` until the node responds. */
@@ -79,12 +80,13 @@ export class Ballot {
   #candidates: readonly EncodedContact[];
   #hasLookedUp = false;
 
-  constructor(deps: BallotDeps, shared: SharedRequests, claim: Omit<Reserve, 'closer'>) {
+  constructor(deps: BallotDeps, shared: SharedRequests, id: ContactId, dead: DeadOwner) {
     const { options, routing, lookupRunner, self } = deps;
     this.#deps = deps;
     this.#shared = shared;
-    this.#claim = claim;
-    this.#target = { id: bytesOfContactId(claim.id) };
+    this.#id = id;
+    this.#dead = dead;
+    this.#target = { id: bytesOfContactId(id) };
     this.#key = keyOf(this.#target.id);
     this.#votesToCount = Math.max(options.replicas, MIN_VOTERS);
     this.#votersToAsk = this.#votesToCount;
@@ -226,14 +228,13 @@ export class Ballot {
   }
 
   #requestVote(voter: EncodedContact, rankByDistance: number, onAnswer: (answer: Answer) => void): void {
-    const { id, deadStamp } = this.#claim;
     this.#answers.set(voter.id, 'silent');
     this.#rollCall.record(voter, 'silent');
     // `closer` is how many nodes we know that are closer to the id than the voter. If the voter knows more, it
     // says so, and we run a lookup.
     const closer = this.#isSelfCloserThan(voter) ? rankByDistance + 1 : rankByDistance;
     this.#shared.votes.enqueue(voter, {
-      reserve: { id, deadStamp, closer },
+      reserve: { id: this.#id, deadStamp: this.#dead.stamp, closer },
       onAnswer: (answer) => {
         this.#answers.set(voter.id, answer);
         this.#rollCall.record(voter, isVote(answer) ? 'answered' : answer);
@@ -270,13 +271,12 @@ export class Ballot {
     const uncounted = askedVoters.filter((node) => !isAmong(voters, node));
     const missing = rollCall.missing();
     const silentVoters = [...voters, ...uncounted].filter((voter) => isAmong(missing, voter));
-    const isTakeOver = this.#claim.deadStamp > NO_STAMP;
-    // A takeover has seen the copy, and the only surviving holder may be the unresponsive owner itself.
-    if (askedVoters.length === 0 || (!isTakeOver && rollCall.areSurvivorsSilent()))
+    // A takeover waits for survivors too, because its copy may be a former holder's, and its owner long replaced.
+    if (askedVoters.length === 0 || rollCall.areSurvivorsSilent(this.#dead.owner?.contact))
       return { tally: 'undecided', silentVoters };
     const votes = voters.map((voter) => this.#voteOf(voter));
     const tally = countVotes(votes, {
-      isTakeOver,
+      isTakeOver: this.#dead.stamp > NO_STAMP,
       allClosestNodesVote: this.#votesToCount >= this.#deps.options.k,
     });
     return { tally, silentVoters };

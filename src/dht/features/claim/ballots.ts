@@ -8,6 +8,7 @@ import type { BlockingCopies } from './blocking-copies.js';
 import type { GroupSize } from './group-size.js';
 import { Pacer, type PacerDeps } from './pacer.js';
 import type { Reservations } from './reservations.js';
+import type { DeadOwner } from './rounds.js';
 import { SharedLookups } from './shared-lookups.js';
 import type { UnevenPartitions } from './uneven-partitions.js';
 import { VoteRequests, type VoteRequestsDeps } from './vote-requests.js';
@@ -35,23 +36,23 @@ export class Ballots {
 
   /**
    * Asks this node and the id's holders to reserve the id. It is granted if nobody refuses and enough agree.
-   * @param deadStamp A stamp orders the registrations of an id by age. Voters ignore the copies whose `stamp` is
-   *   at most this, because we consider their hosts dead.
    * @param onAsking Called before other nodes are asked to vote.
    * @throws the errors of a lookup.
    */
   run(
     id: ContactId,
-    deadStamp: number,
+    dead: DeadOwner,
     signal: Abortable,
     onAsking: () => void,
   ): BallotOutcome | Promise<BallotOutcome> {
     const { quorum, reservations, blockingCopies, groupSize } = this.#deps;
-    const ownRefusal = refusalAmong([(reservations ?? blockingCopies).vote({ id, closer: 0, deadStamp })]);
+    const ownRefusal = refusalAmong([
+      (reservations ?? blockingCopies).vote({ id, closer: 0, deadStamp: dead.stamp }),
+    ]);
     if (ownRefusal !== undefined) return ownRefusal;
     if (groupSize.isForming) return { type: 'forming' };
     const vote = (): BallotOutcome | Promise<BallotOutcome> =>
-      quorum.isAlone ? { type: 'granted' } : this.askOthers(id, deadStamp, signal, onAsking);
+      quorum.isAlone ? { type: 'granted' } : this.askOthers(id, dead, signal, onAsking);
     if (this.#deps.options.quorum === undefined) return vote();
     return abortable(this.#obstacleToQuorum(), signal).then((type) =>
       type === undefined ? vote() : { type },
@@ -67,10 +68,10 @@ export class Ballots {
   /** Asks the id's holders to reserve the id, without giving this node a chance to refuse. */
   askOthers(
     id: ContactId,
-    deadStamp: number,
+    dead: DeadOwner,
     signal: Abortable,
     onAsking?: () => void,
   ): Promise<BallotOutcome> {
-    return new Ballot(this.#deps, this.#shared, { id, deadStamp }).run(signal, onAsking);
+    return new Ballot(this.#deps, this.#shared, id, dead).run(signal, onAsking);
   }
 }

@@ -486,7 +486,7 @@ export class Contest {
     }
     const startedAt = this.#now;
     if (this.keeps === 'none') this.keeps = 'own';
-    const outcome = await claims.ballots.run(this.#contact.id, dead.stamp, this.#signal, () => {
+    const outcome = await claims.ballots.run(this.#contact.id, dead, this.#signal, () => {
       this.keeps = 'all';
       // The requests for pledges leave together with those for votes, and so cost no round trip.
       if (!this.#signal.aborted) this.pledge?.ask();
@@ -577,8 +577,8 @@ export class Contest {
    * Resolves to whether the id is granted again. Only other nodes are asked: we have registered the id by now,
    * and would refuse our own claim.
    */
-  async #voteAgain({ stamp }: DeadOwner): Promise<boolean> {
-    const ballot = this.#deps.claims.ballots.askOthers(this.#contact.id, stamp, this.#signal);
+  async #voteAgain(dead: DeadOwner): Promise<boolean> {
+    const ballot = this.#deps.claims.ballots.askOthers(this.#contact.id, dead, this.#signal);
     const { type } = await ballot.catch((error) => this.#retryOrThrow(error));
     return type === 'granted';
   }

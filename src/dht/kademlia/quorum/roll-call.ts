@@ -99,11 +99,12 @@ export class RollCall {
   /**
    * Whether each holder has just crashed or is missing, and one of them may still be running. Other nodes take the places of
    * crashed holders at once, but only a survivor can pass the copy on. So a find must not report a miss then, and a ballot
-   * may grant only a takeover.
+   * must not be granted.
    *
    * This relies on our own records. A node that has started after the crash mistakes the replacements for the holders.
+   * @param dead The node at this contact's address is not waited for.
    */
-  areSurvivorsSilent(): boolean {
+  areSurvivorsSilent(dead?: EncodedContact): boolean {
     const { liveness, options } = this.#deps;
     const missing = this.missing();
     if (missing.length === 0) return false;
@@ -117,6 +118,7 @@ export class RollCall {
     );
     const holders = closestOf(this.#key, [...survivors, ...missing, ...crashed], options.replicas);
     const isHolder = (node: EncodedContact) => holders.some(({ id }) => id === node.id);
-    return missing.some(isHolder) && !survivors.some(isHolder);
+    const isAwaited = (node: EncodedContact) => dead === undefined || !haveSameAddresses(node, dead);
+    return missing.filter(isAwaited).some(isHolder) && !survivors.some(isHolder);
   }
 }
