@@ -5,11 +5,16 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readInRoot, root } from './programs.js';
 
-/** The Markdown files in a folder of the repository, at any depth. */
+/**
+ * The Markdown files in a folder of the repository, at any depth. The option `recursive` would also search
+ * `bench/node_modules`, whose link to the repository forms a loop.
+ */
 export const pagesIn = (folder: string): string[] =>
-  readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md') && !name.includes('node_modules'))
-    .map((name) => join(folder, name));
+  readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : pagesIn(path);
+    return path.endsWith('.md') ? [path] : [];
+  });
 
 /** The pages that only forward from the paths of earlier releases, each with the anchors that it had. */
 export const formerPages: ReadonlyMap<string, string[]> = new Map(
