@@ -1,3 +1,4 @@
+// @slow
 // A crash among five hosts. Its death is proved once, and each of its actors then costs no more than a new one.
 
 import { expect } from 'chai';

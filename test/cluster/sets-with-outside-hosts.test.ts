@@ -14,8 +14,8 @@ const sizeAt = (node: Disgover) =>
 
 for (const [kind, options] of Object.entries({
   'without leases': growOnly,
-  'with leases': gSet({ path: 'workers', leases: true }),
-  'that is not declared': {
+  'with leases @slow': gSet({ path: 'workers', leases: true }),
+  'that is not declared @slow': {
     ...growOnly,
     arbiter: (a: Contact | undefined, b: Contact) => growOnly.arbiter(a, b),
   },

@@ -10,7 +10,7 @@ import { explain, type Family, run, shrink } from './runner.js';
 export function itAgreesWithItsModel(family: Family, seeds: number, quickSeeds = 1): void {
   for (let seed = first; seed < first + sized(quickSeeds, seeds); seed++) {
     const history = family.historyOf(seed);
-    it(`agree with the model in history ${seed} (${titleOf(history)})`, async () => {
+    it(`agree with the model in history ${seed} (${titleOf(history)})${seed > first ? ' @slow' : ''}`, async () => {
       const [kind] = (await run(family, history)).failures.keys();
       if (kind !== undefined) expect.fail(await explain(family, await shrink(family, history, kind), kind));
     }).timeout(600_000);

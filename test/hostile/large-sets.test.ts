@@ -37,7 +37,7 @@ describe('a peer that sends 32 KiB', () => {
       await victim.expectSound();
     });
 
-  it('for every id cannot grow the cache beyond its bytes', async () => {
+  it('for every id cannot grow the cache beyond its bytes @slow', async () => {
     victim = await Victim.start(gSet({ path: 'workers' }));
     const peer = await RawListener.listen({});
     victim.alsoClose(peer);

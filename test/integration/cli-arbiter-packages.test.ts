@@ -52,13 +52,13 @@ describe("a command's arbiter", () => {
   const AGENT = 'agent --check --arbiter';
   const working: [fact: string, line: string][] = [
     ['is a package that imports the running disgover', `${AGENT} @acme/rules`],
-    ['is a file that requires the running disgover', `${AGENT} ./rules.cjs`],
+    ['is a file that requires the running disgover @slow', `${AGENT} ./rules.cjs`],
     ['is an entry that can only be required @slow', `${AGENT} @acme/rules/old`],
     ['is a file, although a package has the same name @slow', `${AGENT} rules.mjs`],
     ['does not import a disgover that lies beside it @slow', `${AGENT} stale/rules.mjs`],
     ['does not require a disgover that lies beside it @slow', `${AGENT} stale/rules.cjs`],
     ['is a package beside the configuration file @slow', 'agent --check --config etc/disgover.toml'],
-    ['is a package in the thread of arbiter check', 'arbiter check @acme/rules --runs 5'],
+    ['is a package in the thread of arbiter check @slow', 'arbiter check @acme/rules --runs 5'],
     ['is a package in the threads of hops @slow', 'hops --nodes 3 --lookups 1 --arbiter @acme/rules'],
   ];
   for (const [fact, line] of working) {

@@ -56,7 +56,7 @@ for (const leases of [false, true])
     for (const [what, exit] of Object.entries(exits)) {
       for (const replicas of [1, 20])
         it(
-          `hides no other part when it ${what}, with ${replicas} replicas`,
+          `hides no other part when it ${what}, with ${replicas} replicas${replicas > 1 ? ' @slow' : ''}`,
           withParts(
             ['x', 'y'],
             async ({ a, b, c, sleep }) => {

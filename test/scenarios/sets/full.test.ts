@@ -49,7 +49,7 @@ describe('a full set without leases', () => {
         expect(await membersOf(group)).to.deep.equal(members);
       }));
 
-    it(`with the bounds ${JSON.stringify(bounds)} soon tells each host whose elements are dropped in a race`, () =>
+    it(`with the bounds ${JSON.stringify(bounds)} soon tells each host whose elements are dropped in a race${admitted > 2 ? ' @slow' : ''}`, () =>
       run(bounds, admitted + 4, async (group, told) => {
         const calls = group.all.map((node, host) => () => node.register(part(host)));
         for (const call of calls.slice(0, admitted - 1)) await call();
@@ -64,7 +64,7 @@ describe('a full set without leases', () => {
       }));
   }
 
-  it('takes two hosts that race for the last place, and lets both register again', () =>
+  it('takes two hosts that race for the last place, and lets both register again @slow', () =>
     run({}, 12, async (group, told) => {
       const calls = group.all.map((node, host) => () => node.register(heavyPartOf(host)));
       for (const call of calls.slice(0, 10)) await call();

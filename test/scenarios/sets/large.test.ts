@@ -88,7 +88,7 @@ describe('a large set', () => {
       expect(node.snapshot().warnings).to.deep.equal([]);
     }));
 
-  it('keeps the workers of closed hosts while all its holders are replaced', () =>
+  it('keeps the workers of closed hosts while all its holders are replaced @slow', () =>
     withPool(growOnly, async (group) => {
       for (const i of [0, 1, 2, 3]) {
         const node = await group.start(`new-${i}`, [`node-${i}`]);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { SimulatedGroup } from '../../../support/simulated-group.js';
 
 describe('the start of a node', () => {
-  it('takes under 2 s throughout a deploy of 50 nodes whose old addresses fall silent', () =>
+  it('takes under 2 s throughout a deploy of 50 nodes whose old addresses fall silent @slow', () =>
     new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const { runtime } = nodes;
       await nodes.startMany(51);
