@@ -279,7 +279,7 @@ describe('the known contacts', () => {
   });
 });
 
-describe('ARCHITECTURE.md', () => {
+describe('the page on the architecture', () => {
   it('names only files that exist', () => {
     const paths = [...folders, 'test', 'tools'].flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true }).map((name) => `/${folder}/${name}`),
