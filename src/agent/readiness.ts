@@ -8,7 +8,7 @@ import { isLiving } from '../cluster/members/state.js';
 import { whyOutside } from '../cluster/twins/twins.js';
 import { type Disgover, DisgoverError, type Runtime } from '../index.js';
 
-/** This long after its start, the agent treats the list that it has as complete. */
+/** This long after its start, the agent treats the list that it has as complete. Untried seeds renew the wait. */
 const WAIT_MS = 30_000;
 const NOT_ADMITTED: Partial<Record<Cluster['control']['state'], string>> = {
   guest: 'this agent waits for the control plane to admit it',
@@ -39,7 +39,7 @@ export function whyNotAdmitted(cluster: Cluster): string | undefined {
 /** Returns a function that says why the agent does not know the list, if it does not. */
 export function readiness(deps: ReadinessDeps): () => DisgoverError | undefined {
   const { cluster, runtime, rows, mayBeAlone } = deps;
-  const waitsUntil = runtime.now() + (mayBeAlone ? 0 : WAIT_MS);
+  let waitsUntil = runtime.now() + (mayBeAlone ? 0 : WAIT_MS);
   // A list that was complete once stays so. Otherwise each agent that starts would make all others unready.
   let missing = whyIncomplete(deps);
   let refusal: { readonly at: number; readonly cause: string | undefined } | undefined;
@@ -50,11 +50,19 @@ export function readiness(deps: ReadinessDeps): () => DisgoverError | undefined 
       refusal = { at: now, cause: whyRefused(deps) };
     const cause = whyNotAdmitted(cluster) ?? refusal?.cause;
     if (cause !== undefined) return new DisgoverError('NOT_READY', cause);
+    if (missing !== undefined && now >= waitsUntil && !mayBeAlone && seeksFirstPeer(cluster.node))
+      waitsUntil = now + WAIT_MS;
     const leftMs = waitsUntil - now;
     if (missing !== undefined) missing = leftMs > 0 ? whyIncomplete(deps) : undefined;
     if (missing === undefined) return undefined;
     return new DisgoverError('NOT_READY', `${missing} in ${Math.ceil(leftMs / 1_000)} s`);
   };
+}
+
+/** Whether the node has no peer, and is asking a seed that has not failed yet. A long list of seeds takes minutes. */
+function seeksFirstPeer(node: Disgover): boolean {
+  const { state, seeds } = node.bootstrap.explain();
+  return state !== 'joined' && seeds.some((seed) => seed.state === 'asked' && seed.fault === undefined);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { Machine } from '../support/agent-machines.js';
 import { AgentMachines } from '../support/agent-machines.js';
+import { ScriptedSource } from '../support/scripted-source.js';
 import { outcome, put, restart, story } from '../support/simulated-agents.js';
 
 const READS = ['/v1/health', '/v1/export/prometheus', '/v1/export/traefik', '/v1/health/service/web'];
@@ -68,6 +69,37 @@ describe('an agent that reaches none of its seeds', () => {
       { node: () => ({ expect: 1 }) },
     ),
   );
+});
+
+describe('an agent with a long list of unresponsive seeds', () => {
+  const hosts = Array.from({ length: 400 }, (_, i) => `127.2.${Math.floor(i / 200)}.${i % 200}`);
+
+  /** The distinct responses that a load balancer gets in two minutes: a number of instances, or an error code. */
+  async function responsesWith(lastSeed: string): Promise<unknown[]> {
+    const seeds = [new ScriptedSource([...hosts, lastSeed].map((host) => `memory://${host}:7000`))];
+    const world = new AgentMachines((slot) => (slot === 1 ? { seeds } : {}));
+    const seen = new Set();
+    await world.runtime.run(async () => {
+      await put(await world.add(), 'web-1', { service: 'web', data: { host: '10.0.0.1', port: 80 } });
+      world.group.cutOff(hosts, { from: ['127.1.0.2'] });
+      const agent = await world.add();
+      for (let seconds = 0; seconds < 120; seconds++) {
+        const { json } = await agent.ask('GET', '/v1/health/service/web');
+        seen.add(json.code ?? json.length);
+        await world.runtime.sleep(1_000);
+      }
+      for (const machine of world.machines) await machine.stop();
+    });
+    return [...seen];
+  }
+
+  it('gives load balancers no list until it has reached the running agent at the end', async () => {
+    expect(await responsesWith('127.1.0.1')).to.deep.equal(['ERR_NOT_READY', 1]);
+  });
+
+  it('becomes ready alone when all seeds have failed', async () => {
+    expect(await responsesWith('127.1.0.9')).to.deep.equal(['ERR_NOT_READY', 0]);
+  });
 });
 
 const health = async (machine: Machine) => (await machine.ask('GET', '/v1/health')).json;
