@@ -33,7 +33,7 @@ const arbiters = {
   },
   own: {
     title: 'Your own',
-    rule: 'It gets the contact that a node has, and the one that arrives. All nodes agree if its result does not depend on their order. The command “disgover arbiter check” tests that thoroughly.',
+    rule: 'It gets the contact that a node has, or undefined if there is none, and the one that arrives. All nodes agree if its result does not depend on their order. The command “disgover arbiter check” tests that thoroughly.',
     inputs: [{ data: { priority: 1, url: 'http://a' } }, { data: { priority: 5, url: 'http://b' } }],
   },
 };

@@ -26,8 +26,8 @@ export function LookupPart({ session }: Pick<Props, 'session'>) {
       <p class="lead">
         Every node and every name has a key of {KEY_BITS} bits, and the distance of two keys is their XOR. A
         name’s <i>contact</i> says where it runs, and is kept by the <i>k</i> = {SETTINGS.k} closest nodes. To
-        find it, a node asks the closest nodes it knows. They name closer ones, which it asks next. That is
-        Kademlia.
+        find it, a node asks the closest nodes it knows. They name closer ones, which it asks next, until one
+        returns the contact or no closer node is left. That is Kademlia.
       </p>
       <form class="controls" onSubmit={onSubmit}>
         <input

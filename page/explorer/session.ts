@@ -8,6 +8,11 @@ import type { Lookup, Settings } from './worker/network.js';
 export const SETTINGS: Settings = { nodes: 100, k: 3, alpha: 2 };
 export const FIRST_NAME = 'billing';
 const STEP_MS = 900;
+/** Replaces the engine's message for these codes. */
+const EXPLANATIONS = new Map<string | undefined, string>([
+  ['NO_NODES', 'This node knows no running node any more. Reload the page for a new network.'],
+  ['BAD_ID', 'A name can have at most 255 bytes.'],
+]);
 
 /** The id of a node is the base64 of its name. */
 export const nameOf = (id: string): string => atob(id);
@@ -108,9 +113,7 @@ export class Session {
     this.notice = undefined;
     await action().catch(({ message }: Error) => {
       this.isOutdated = true;
-      const text = message.startsWith('NO_NODES')
-        ? 'This node knows no running node any more. Reload the page for a new network.'
-        : message;
+      const text = EXPLANATIONS.get(message.split(':')[0]) ?? message;
       this.notice = { text, isFault: true };
     });
     this.#onChange();

@@ -40,7 +40,7 @@ export class Network {
   readonly #simulation = new Simulation();
   readonly #settings: Settings;
   readonly #holders = new Map<string, readonly string[]>();
-  /** The nodes that have found each name since it was registered. */
+  /** The nodes that have found each name. */
   readonly #finders = new Map<string, Set<string>>();
   readonly #requests = new Map<string, number>();
   #living: readonly string[] = [];
@@ -114,7 +114,9 @@ export class Network {
     if (first !== undefined && first.found === undefined) return first;
     this.#finders.set(name, finders.add(asker));
     const before = this.#requestsOf(asker);
-    const found = await this.#simulation.run(this.#node(asker).find({ name }));
+    // The clock has stood still, so the node may remember that the name was not found.
+    const fresh = first !== undefined;
+    const found = await this.#simulation.run(this.#node(asker).find({ name }, { fresh }));
     if (first !== undefined) return first;
     if (found === undefined || this.#requestsOf(asker) > before) return this.lookUp(name, asker);
     return { ...this.#question(name, asker), steps: [], found, isCached: true };

@@ -100,6 +100,21 @@ describe('the explorer', () => {
     await page.getByText('Not found.').waitFor();
   });
 
+  it('caches a name that is registered after it was not found', async () => {
+    await find('late', { registers: false });
+    await page.getByText('Not found.').waitFor();
+    await find('late');
+    await page.getByText(/Found in \d hop/).waitFor();
+    await press('Find');
+    await page.getByText('Found in the cache').waitFor();
+  });
+
+  it('says how long a name may be', async () => {
+    await page.getByLabel('Name', { exact: true }).fill('n'.repeat(300));
+    await press('Find');
+    await page.getByText('A name can have at most 255 bytes').waitFor();
+  });
+
   it('shows the routing table of a node that is clicked', async () => {
     await page.locator(`#lookup [data-id="${btoa('n7')}"]`).click();
     await page.getByText('Inside n7').waitFor();
