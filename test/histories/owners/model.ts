@@ -217,14 +217,18 @@ export class Model {
 
   /**
    * Whether only this claim has been at the name's holders since it ended, apart from `next`. Its own win has
-   * removed the copies of dead owners, except at nodes that were holders only before or after it.
+   * removed the copies of dead owners, except at nodes that were holders only before or after it. That includes a node
+   * that stood in for an absent holder.
    */
   leavesNameFree(claim: Claim, next?: Claim): boolean {
     const { claims, holdersChangedAt, isJudged } = this.#name(claim.name);
     const others = claims.filter((other) => other !== claim && other !== next);
     if (!isJudged || others.some(({ endedAt }) => endedAt >= claim.endedAt - SLACK_MS)) return false;
     const dead = others.filter(({ wonAt, host }) => wonAt < Infinity && !isRunning(host));
-    return dead.every(({ calledAt }) => holdersChangedAt < calledAt && claim.lostHolders.size === 0);
+    return dead.every(
+      ({ calledAt, lostHolders }) =>
+        holdersChangedAt < calledAt && lostHolders.size === 0 && claim.lostHolders.size === 0,
+    );
   }
 
   get #now(): number {
