@@ -140,3 +140,28 @@ describe('a claim of a name that its node has registered', () => {
       { count: 6 },
     ));
 });
+
+describe('a claim whose process is paused beyond its deadline', () => {
+  it('is undecided, also if its lookup times out in the same pause', () =>
+    amongOwners(
+      async (nodes) => {
+        const outcomes = new Set();
+        for (const [i, name] of namesOf(12).entries()) {
+          const claimant = `node-${i}`;
+          const heal = nodes.slowDown(claimant, 400);
+          const claim = nodes
+            .get(claimant)
+            .claim({ name })
+            .catch(({ code }) => outcomes.add(code));
+          await nodes.runtime.sleep(50 + 50 * i);
+          const resume = nodes.pause(claimant);
+          await nodes.runtime.sleep(20_000);
+          resume();
+          await claim;
+          heal();
+        }
+        expect([...outcomes]).to.deep.equal(['ERR_CLAIM_UNDECIDED']);
+      },
+      { count: 30, k: 4 },
+    ));
+});

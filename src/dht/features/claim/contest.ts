@@ -583,10 +583,12 @@ export class Contest {
     return type === 'granted';
   }
 
-  /** Turns a transient error into another round. @throws any other error, and every error after an abort. */
+  /** Turns a transient error into another round. @throws any other error, and the signal's reason after an abort. */
   #retryOrThrow(error: unknown): RoundResult {
     this.keeps = 'none';
-    if (this.#signal.aborted || !isTransient(error)) throw error;
+    if (!isTransient(error)) throw error;
+    // After a pause, a lookup and the claim can time out together.
+    this.#signal.throwIfAborted();
     const mayBeOnlyNode = error.code === 'ERR_NO_NODES' && this.#deps.options.expected !== 1;
     const { state, seeksOthers } = this.#deps.bootstrap;
     this.#whyUndecided =
