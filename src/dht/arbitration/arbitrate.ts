@@ -249,8 +249,9 @@ export class Arbitration {
     candidate: EncodedContact,
     cause?: unknown,
   ): EncodedContact {
-    // A merge that is too large shows a full set. It must not stop the arbiter for all other ids.
-    if (!isTooLarge(refusal) && ++state.faultsInARow >= MAX_FAULTS_IN_A_ROW) {
+    // Two faults must not stop the arbiter for all other ids. A merge that is too large shows a full set. And without an
+    // incumbent there is no conflict to get wrong: an arbiter written for `k-bucket` expects two contacts.
+    if (incumbent && !isTooLarge(refusal) && ++state.faultsInARow >= MAX_FAULTS_IN_A_ROW) {
       state.faultsInARow = 0;
       state.pausedUntil = this.#now() + PAUSE_MS;
     }

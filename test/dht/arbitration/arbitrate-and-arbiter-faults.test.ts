@@ -191,6 +191,15 @@ describe('Arbitration', () => {
       expect(asked.count).to.equal(101);
     });
 
+    it('keeps calling it if it fails only without an incumbent', () => {
+      const throwing = guard((stored, arrived) => ((stored as Contact).data === 1 ? arrived : stored));
+      const returningNothing = guard((stored, arrived) => stored && arrived);
+      for (const { arbitration } of [throwing, returningNothing]) {
+        for (let i = 0; i < 150; i++) expect(arbitration.decide(undefined, incumbent)).to.equal(incumbent);
+        expect(arbitration.decide(incumbent, candidate)).to.equal(candidate);
+      }
+    });
+
     it('keeps calling it if a valid result interrupts the faults', () => {
       let calls = 0;
       const { arbitration, asked } = guard((stored) => (++calls % 100 === 0 ? stored : undefined));
