@@ -1,6 +1,6 @@
 // An arbiter that merges some fields by their own rules and leaves the rest to another arbiter.
 
-import { type Arbiter, limits } from '../src/plugin.js';
+import { type Arbiter, type ArbiterOptions, limits } from '../src/plugin.js';
 import { type ComposeOptions, composeWithin, type FieldRule } from './lib/field-rules.js';
 
 export type { ComposeOptions, FieldRule };
@@ -20,6 +20,6 @@ export type { ComposeOptions, FieldRule };
  * @throws DisgoverError `ERR_BAD_OPTION` for an invalid arbiter, rule or path, or if the `maxBytes` add up to
  * more than 2,560.
  */
-export function compose(options: ComposeOptions): Arbiter {
+export function compose(options: ComposeOptions<ArbiterOptions>): Arbiter {
   return composeWithin(limits.contactBytes, options);
 }

@@ -4,6 +4,7 @@ import {
   type AdmissionContext,
   type Arbiter,
   type ArbiterFunction,
+  type ArbiterOptions,
   type Contact,
   canonicalText,
   checkOptionNames,
@@ -22,6 +23,7 @@ import {
   type Verdict,
   vectorClock,
 } from '../src/plugin.js';
+import { readInner } from './lib/inner.js';
 import { recent } from './lib/recent.js';
 import {
   checkOwner,
@@ -35,9 +37,9 @@ import {
 } from './lib/signature.js';
 import { SignatureChecks } from './lib/signature-checks.js';
 
-export interface SignedOptions {
+export interface SignedOptions<Inner extends ArbiterOptions = Arbiter> {
   /** Breaks ties of one owner and `seq`, and adds its own fields. Default `vectorClock()`. */
-  readonly inner?: Arbiter;
+  readonly inner?: Inner;
   /** Signs registrations. Default: the node's key pair, which always signs the node's own contact. */
   readonly identity?: Identity;
 }
@@ -85,12 +87,10 @@ const CANNOT_MERGE =
  * valid signature, so signed sets are not united. The node warns of that when it starts.
  * @throws DisgoverError `ERR_BAD_OPTION`.
  */
-export function signed(options: SignedOptions = {}): Required<Arbiter> {
+export function signed(options: SignedOptions<ArbiterOptions> = {}): Required<Arbiter> {
   checkOptionNames('signed', options, ['inner', 'identity']);
-  const { inner = vectorClock(), identity } = options;
-  for (const part of ['arbiter', 'arbiterDefaults'] as const) {
-    if (typeof inner?.[part] !== 'function') throw new DisgoverError('BAD_OPTION', `inner lacks ${part}()`);
-  }
+  const { inner: given = vectorClock(), identity } = options;
+  const inner = readInner('inner', given);
   if (identity !== undefined && typeof identity?.sign !== 'function')
     throw new DisgoverError('BAD_OPTION', `identity must be an Identity, got ${typeName(identity)}`);
 

@@ -7,3 +7,4 @@ export {
   type VectorClockOrder,
   vectorClock,
 } from '../src/plugin.js';
+export { byRank } from './lib/by-rank.js';

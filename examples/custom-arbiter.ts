@@ -8,11 +8,11 @@ import { withSets } from 'disgover/plugin';
 import { tcp } from 'disgover/transports/tcp';
 
 interface Pool {
-  /** The number of jobs that each worker takes. */
+  /** The number of jobs that each worker takes. The set only grows, so a number can rise but not fall. */
   readonly workers: Readonly<Record<string, number>>;
 }
 
-const latest = vectorClock();
+const latest = vectorClock<Pool>();
 
 /**
  * Nodes receive contacts in any order and more than once, and the result must not depend on that. The merged
@@ -23,7 +23,7 @@ function mergeWorkers(incumbent: Contact<Pool> | undefined, candidate: Contact<P
   if (!incumbent) return candidate;
   const [known, arrived] = [incumbent.data?.workers, candidate.data?.workers];
   // The contacts of nodes also pass through the arbiter. They have no workers.
-  if (!known && !arrived) return latest.arbiter(incumbent, candidate) as Contact<Pool>;
+  if (!known && !arrived) return latest.arbiter(incumbent, candidate);
   if (!known || !arrived) return known ? incumbent : candidate;
   if (isDeepStrictEqual(incumbent, candidate)) return incumbent;
   const workers: Record<string, number> = { ...known };

@@ -15,7 +15,9 @@ export type {
   ArbiterAdmission,
   ArbiterDefaults,
   ArbiterFunction,
+  ArbiterOptions,
   ArbiterParts,
+  ArbiterWithDefaults,
   RegistrationContext,
   SharedArbiter,
   Verdict,
@@ -35,6 +37,7 @@ export type {
   GivenContact,
   Json,
 } from './base/contracts/contact.js';
+export { hasData } from './base/contracts/contact.js';
 export type { Admission, Extension, ExtensionHost, NodeExtensionHost } from './base/contracts/extension.js';
 export type { Logger } from './base/contracts/logger.js';
 export type { Metrics } from './base/contracts/metrics.js';

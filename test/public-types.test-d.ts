@@ -12,19 +12,22 @@ import {
   type DisgoverEvents,
   type DisgoverOptions,
   type ErrorCode,
+  hasData,
   type idOf,
   type LookupTrace,
   parseContactId,
   type Transport,
 } from 'disgover';
+import { byPrefix } from 'disgover/arbiters/by-prefix';
 import { compose } from 'disgover/arbiters/compose';
 import { gSet } from 'disgover/arbiters/g-set';
 import { lastWriteWins } from 'disgover/arbiters/last-write-wins';
+import { signed } from 'disgover/arbiters/signed';
 import { union } from 'disgover/arbiters/union';
-import { advance, type VectorClock, vectorClock } from 'disgover/arbiters/vector-clock';
+import { advance, byRank, type VectorClock, vectorClock } from 'disgover/arbiters/vector-clock';
 import type { AgentClient } from 'disgover/client';
 import { type Cluster, service } from 'disgover/cluster';
-import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from 'disgover/testing';
+import { checkArbiter, SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from 'disgover/testing';
 import { Hub, memory } from 'disgover/transports/memory';
 import { tcp } from 'disgover/transports/tcp';
 
@@ -52,6 +55,10 @@ export async function data(): Promise<void> {
   found?.data.url;
   // @ts-expect-error: no such property in the data
   found?.data?.host;
+
+  if (hasData(found)) found.data.url satisfies string;
+  else found?.id satisfies string | undefined;
+  [found].filter(hasData).map(({ data }) => data.url);
 
   const anything = await node.find(id);
   holds<Equals<NonNullable<typeof anything>['data'], unknown>>();
@@ -185,6 +192,30 @@ export function arbiters(transport: Transport): readonly DisgoverOptions[] {
     alien,
     uncalled,
   ];
+}
+
+// An arbiter for one's own data needs no hooks. Without a type argument, it has `arbiterDefaults`.
+
+interface Extended extends Arbiter {
+  readonly arbiterName: string;
+}
+
+export function typedArbiters(transport: Transport, extended: Extended): readonly DisgoverOptions[] {
+  extended.arbiterDefaults({ id }, { now: 0, known: undefined });
+  const own: Arbiter<Service> = {
+    arbiter: (incumbent, candidate) =>
+      incumbent?.data?.url.startsWith('https:')
+        ? incumbent
+        : vectorClock<Service>().arbiter(incumbent, candidate),
+  };
+  const named: Arbiter<Service> = { ...vectorClock(), arbiter: own.arbiter, arbiterName: 'secure' };
+  const ranked: Arbiter<Service> = byRank(({ data }) => data?.url.length);
+  const untyped: Arbiter<unknown> = { arbiter: counted };
+  // @ts-expect-error: a merge has the same type of data
+  const wrong: Arbiter<Service> = { arbiter: (_incumbent, { id }) => ({ id, data: 1 }) };
+  checkArbiter(own);
+  const wrapped = [byPrefix({ a: own }), compose({ rest: own, fields: {} }), signed({ inner: own })];
+  return [own, named, ranked, untyped, wrong, ...wrapped].map((rules) => ({ transport, ...rules }));
 }
 
 // Options: a transport is needed; what is not an option is not taken.

@@ -2,6 +2,7 @@
 
 import {
   type Arbiter,
+  type ArbiterOptions,
   type Contact,
   canonicalJson,
   canonicalText,
@@ -18,6 +19,7 @@ import {
   withSets,
 } from '../../src/plugin.js';
 import { obstacle, type Path, parsePath, put, read, remove } from './field-path.js';
+import { readInner } from './inner.js';
 
 /** Merges one field. Like an arbiter, it must be pure, idempotent, commutative and associative. */
 export interface FieldRule {
@@ -34,9 +36,9 @@ export interface FieldRule {
   countDropped?(merged: unknown, value: unknown): number;
 }
 
-export interface ComposeOptions {
+export interface ComposeOptions<Rest extends ArbiterOptions = Arbiter> {
   /** The arbiter for the contact without the fields, including its transport. */
-  readonly rest: Arbiter;
+  readonly rest: Rest;
   /**
    * The rules by dotted path: `{ 'data.workerNodes': union() }`. A path must not be `id` or lie within
    * another path. Keys that contain a dot cannot be named.
@@ -60,13 +62,11 @@ interface Carrier {
 const REST_BYTES = 512;
 
 /** `compose`, for merges of up to `contactBytes`. */
-export function composeWithin(contactBytes: number, options: ComposeOptions): Arbiter {
+export function composeWithin(contactBytes: number, options: ComposeOptions<ArbiterOptions>): Arbiter {
   checkOptionNames('compose', options, ['rest', 'fields']);
   const { fields } = options;
   // The rest must fit beside the fields.
-  const rest = options.rest?.arbiter?.largeSet?.abridged ?? options.rest;
-  for (const part of ['arbiter', 'arbiterDefaults'] as const)
-    if (typeof rest?.[part] !== 'function') throw badOption(`rest lacks ${part}()`);
+  const rest = readInner('compose: rest', options.rest?.arbiter?.largeSet?.abridged ?? options.rest);
   checkRules(fields);
   const parts = Object.entries(fields).map(([name, rule]) => ({ name, path: parsePath(name), rule }));
   checkApart(parts);

@@ -23,6 +23,11 @@ describe('compose', () => {
     },
   });
 
+  it('takes a rest without arbiterDefaults', () => {
+    const composed = compose({ rest: { arbiter: vectorClock().arbiter }, fields: { 'data.tags': union() } });
+    expect(composed.arbiterDefaults({ id }, { now: 1, known: undefined })).to.deep.equal({ id });
+  });
+
   it('merges each field by its rule and leaves the rest to the arbiter', () => {
     const a = { id, timestamp: 2, seen: 1, data: { workers: ['a'], tags: { t: 1 }, name: 'late' } };
     const b = { id, timestamp: 1, seen: 5, data: { workers: ['b'], name: 'early' } };
@@ -99,7 +104,11 @@ describe('compose', () => {
     ['an unknown option', { rest, field: {} }, '"field" (did you mean "fields"?)'],
     ['no rest', { fields: {} }, 'rest lacks arbiter()'],
     ['a factory for the rest', { rest: vectorClock, fields: {} }, 'rest lacks arbiter()'],
-    ['half an arbiter', { rest: { arbiter: () => 1 }, fields: {} }, 'rest lacks arbiterDefaults()'],
+    [
+      'a hook that is no function',
+      { rest: { ...rest, arbiterDefaults: 1 }, fields: {} },
+      'must be a function',
+    ],
     ['no fields', { rest }, 'fields must be an object, got undefined'],
     ['a list of fields', { rest, fields: [] }, 'fields must be an object, got array'],
     ['a rule that is null', { rest, fields: { a: null } }, 'the rule of "a" lacks merge()'],

@@ -107,14 +107,14 @@ describe('the documents', () => {
   });
 
   it('have an arbiter that keeps all laws', async () => {
-    const arbiter = sample('priority-arbiter');
+    const arbiter = sample('priority-arbiter').replace('export default', 'const priority =');
     const check = sample('check-arbiter').replace(/^import .* from '\.\/priority\.mjs';$/m, '');
     const printed = await linesOf(inline([arbiter, check, 'console.log(ok, notes);'].join('\n')));
     expect(printed).to.deep.equal(['true []']);
   });
 
   it('have an arbiter under which a later registration loses @slow', async () => {
-    const arbiter = sample('priority-arbiter');
+    const arbiter = sample('priority-arbiter').replace('export default', 'const priority =');
     const using = sample('losing-registration').replace(/^import .*priority\.mjs';$/m, '');
     expect(await linesOf(inline(`${arbiter}\n${using}`))).to.deep.equal(['{ priority: 2 }']);
   });

@@ -1,6 +1,6 @@
 // The default arbiter: the contact with the greater clock wins.
 
-import type { Arbiter } from '../contracts/arbiter.js';
+import type { ArbiterFunction, ArbiterWithDefaults } from '../contracts/arbiter.js';
 import type { Contact } from '../contracts/contact.js';
 import { quote } from '../errors.js';
 import { checkClock, isClock, successor } from './clock.js';
@@ -29,9 +29,12 @@ export type VectorClockOrder = 'before' | 'after' | 'equal' | 'concurrent';
  * If a registration has no clock, `arbiterDefaults` fills in the successor of the known version, or 0.
  * @throws DisgoverError `ERR_BAD_CLOCK` if a clock is neither a counter nor a non-empty map of counters.
  */
-export function vectorClock(): Arbiter {
+export function vectorClock<Data = unknown>(): ArbiterWithDefaults<Data> {
   return {
-    arbiter: described(greatest(withoutInvalidClock, compareUpdates), 'vector-clock'),
+    arbiter: described(
+      greatest(withoutInvalidClock, compareUpdates),
+      'vector-clock',
+    ) as ArbiterFunction<Data>,
     arbiterDefaults: (contact, { known }) => ({ ...contact, vectorClock: clockOf(contact, known) }),
   };
 }

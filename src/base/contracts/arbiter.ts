@@ -17,14 +17,14 @@ import type { Contact } from './contact.js';
  *
  * All nodes must reach the same result in any order of arrival. So the function must be *idempotent*,
  * *commutative* and *associative*, and must depend on its arguments alone: no clock, no randomness, no state.
- * Break ties by content, never by which contact came first.
+ * Break ties with `vectorClock()`, as `byRank` does, never by which contact came first.
  *
  * If it throws, or returns a promise, another id or an invalid contact, the node keeps the incumbent and
  * emits `arbiterFault`.
  */
-export type ArbiterFunction = {
+export type ArbiterFunction<Data = unknown> = {
   // Method parameters are bivariant, so your function may declare your own contact type.
-  decide(incumbent: Contact | undefined, candidate: Contact): Contact;
+  decide(incumbent: Contact<Data> | undefined, candidate: Contact<Data>): Contact<Data>;
 }['decide'] & {
   /** Set by `byPrefix`: the function that decides for an id. The node calls that one directly. */
   forId?: (id: string) => ArbiterFunction;
@@ -70,9 +70,9 @@ export interface RegistrationContext {
  * Fills in the arbiter's fields, such as a clock, before a contact is registered. Returns the same object or
  * a new one. Throw a `DisgoverError` for invalid fields: `register` then rejects with it.
  */
-export type ArbiterDefaults = {
+export type ArbiterDefaults<Data = unknown> = {
   fill(
-    contact: { -readonly [Field in keyof Contact]: Contact[Field] },
+    contact: { -readonly [Field in keyof Contact<Data>]: Contact<Data>[Field] },
     context: RegistrationContext,
   ): Contact;
 }['fill'];
@@ -136,16 +136,34 @@ export type ArbiterAdmission = {
  * The answer must depend on the (frozen) contact alone, and must be true for a merge of parts too. A throw
  * counts as false, and the node emits `arbiterFault`.
  */
-export type ArbiterParts = {
-  isPart(contact: Contact): boolean;
+export type ArbiterParts<Data = unknown> = {
+  isPart(contact: Contact<Data>): boolean;
 }['isPart'];
 
-/** The result of an arbiter module. Spread it into the node's options: `{ ...vectorClock() }`. */
-export interface Arbiter {
-  readonly arbiter: ArbiterFunction;
-  readonly arbiterDefaults: ArbiterDefaults;
+/** The options of a node that belong to its arbiter. Only the function is required. */
+export interface ArbiterOptions<Data = unknown> {
+  readonly arbiter: ArbiterFunction<Data>;
+  readonly arbiterDefaults?: ArbiterDefaults<Data>;
+  /** Its contacts are untyped, because it is the place to validate their data. */
+  readonly arbiterAdmission?: ArbiterAdmission;
+  readonly arbiterParts?: ArbiterParts<Data>;
+  readonly arbiterName?: string;
+}
+
+/** What the built-in arbiters return. */
+export interface ArbiterWithDefaults<Data = unknown> {
+  readonly arbiter: ArbiterFunction<Data>;
+  readonly arbiterDefaults: ArbiterDefaults<Data>;
   readonly arbiterAdmission?: ArbiterAdmission;
 }
+
+/**
+ * An arbiter with its hooks. Spread it into the node's options: `{ ...vectorClock() }`.
+ *
+ * Write `Arbiter<MyData>` or `Arbiter<unknown>` for your own, in which all hooks are optional. Without a type argument,
+ * this is the type of a built-in arbiter, whose `arbiterDefaults` can be called without a check.
+ */
+export type Arbiter<Data = never> = [Data] extends [never] ? ArbiterWithDefaults : ArbiterOptions<Data>;
 
 /** An arbiter for contacts that several hosts may share. */
 export interface SharedArbiter extends Arbiter {

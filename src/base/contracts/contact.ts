@@ -26,9 +26,14 @@ export interface Contact<Data = unknown> {
 /** Several addresses. The list has no `host` or `port`, but declares them so that they can be read without narrowing. */
 type AddressList = readonly TransportInfo[] & { readonly host?: undefined; readonly port?: undefined };
 
-/** The contact of a call that was given `data`. */
+/** The contact of a call that was given `data`, or one that has passed `hasData`. */
 export interface ContactWithData<Data = unknown> extends Contact<Data> {
   readonly data: Data;
+}
+
+/** Whether a contact was found and has `data`. It does not validate the data. */
+export function hasData<Data>(contact: Contact<Data> | undefined): contact is ContactWithData<Data> {
+  return contact?.data !== undefined;
 }
 
 /** A contact as the application writes it. */

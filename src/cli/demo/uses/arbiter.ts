@@ -1,32 +1,23 @@
-// The demo's chapter on arbiters: a function of a few lines prefers a primary to its backup.
+// The demo's chapter on arbiters: a rule of one line prefers a primary to its backup.
 
+import { byRank } from '../../../../arbiters/vector-clock.js';
 import type { Contact, Disgover } from '../../../index.js';
-import { type ArbiterFunction, canonicalText, compareText } from '../../../plugin.js';
 import type { Stage } from '../stage.js';
 import { withThreeNodes } from './three-nodes.js';
 
 const NAME = 'db';
 
-const priorityOf = (contact: Contact | undefined): number =>
-  (contact?.data as { priority?: number } | undefined)?.priority ?? 0;
-
-/** The higher priority wins. A tie goes to the contact with the greater text. */
-const arbiter: ArbiterFunction = (incumbent, candidate) => {
-  if (!incumbent) return candidate;
-  const order =
-    priorityOf(incumbent) - priorityOf(candidate) ||
-    compareText(canonicalText(incumbent), canonicalText(candidate));
-  return order >= 0 ? incumbent : candidate;
-};
+const priorityOf = (contact: Contact | undefined) =>
+  (contact?.data as { priority?: number } | undefined)?.priority;
 
 export function showArbiter(stage: Stage): Promise<void> {
   stage.chapter(
     'Arbiters: your function settles a conflict',
     'Two hosts register one name. By default the later one wins. These nodes prefer the higher',
-    'priority, with this rule and a tie-breaker:',
-    '(a, b) => (a && (a.data?.priority ?? 0) > (b.data?.priority ?? 0) ? a : b)',
+    'priority, and the later one only in a tie:',
+    'byRank((contact) => contact.data?.priority)',
   );
-  return withThreeNodes({ arbiter, arbiterName: 'priority' }, async (caller, main, backup) => {
+  return withThreeNodes({ ...byRank(priorityOf), arbiterName: 'priority' }, async (caller, main, backup) => {
     const registers = (who: string, node: Disgover, priority: number) =>
       stage.step({ who, does: 'registers', what: NAME }, async () => {
         await node.register({ name: NAME, data: { priority } });
