@@ -19,6 +19,7 @@ export function localViewOfEngine(engine: Engine): LocalView {
       engine.handoff.whyUnsure === undefined &&
       !routing.isTooFarToHold(keyOfId(id)),
     isHostSilent: (contact) =>
+      claims.silentHosts !== undefined &&
       claims.silentHosts.size > 0 &&
       claims.silentHosts.isKnownSilent({ contact: EncodedContact.from(contact) }),
     suspensionOf: (leaseMs) => claims.ownerships.leases.suspensionOf({ leaseMs, isResumable: true }),

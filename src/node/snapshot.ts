@@ -83,7 +83,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'claims', size: engine.claims.size, cap: limits.claimCalls + limits.claimCallsQueued },
       { name: 'reservations', size: engine.reservations?.size ?? 0, cap: limits.reservations },
       { name: 'takenOver', size: contacts.takenOver.size, cap: limits.takenOver },
-      { name: 'probedHosts', size: engine.claims.silentHosts.size, cap: limits.silentHosts },
+      { name: 'probedHosts', size: engine.claims.silentHosts?.size ?? 0, cap: limits.silentHosts },
       { name: 'watches', size: engine.watches.size, cap: limits.watches },
       { name: 'watchedForOthers', size: engine.watchers?.size ?? 0, cap: limits.watchedForOthers },
       { name: 'republications', size: republications },

@@ -57,6 +57,7 @@
 // - Voters share a transport with the claimant. Concurrent claimants on different transports may have no
 //   voter in common, and the arbiter then picks one afterwards.
 
+import { loadClaimant } from '#claimant';
 import type { ClaimOptions } from '../../../base/call-options.js';
 import { DisgoverError } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -69,11 +70,11 @@ import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { HostCopy } from '../../entities/contacts/copy.js';
-import { Ballots, type BallotsDeps } from './ballots.js';
-import { Contest, type ContestDeps, claimOfSetError } from './contest.js';
+import type { Ballots, BallotsDeps } from './ballots.js';
+import type { Contest, ContestDeps } from './contest.js';
 import { type ClaimResult, Ownerships, type OwnershipsDeps } from './ownerships.js';
-import { SilentHosts, type SilentHostsDeps } from './silent-hosts.js';
-import { Turn, type TurnDeps } from './turn.js';
+import type { SilentHosts, SilentHostsDeps } from './silent-hosts.js';
+import type { Turn, TurnDeps } from './turn.js';
 
 export type ClaimsDeps = BallotsDeps & ContestDeps & OwnershipsDeps & SilentHostsDeps;
 
@@ -88,8 +89,9 @@ const MAX_CALLS = limits.claimCalls + limits.claimCallsQueued;
 export class Claims {
   /** The number of `claim` calls that are running or queued. */
   size = 0;
-  readonly ballots: Ballots;
-  readonly silentHosts: SilentHosts;
+  // The first claim creates these two.
+  #ballots: Ballots | undefined;
+  silentHosts: SilentHosts | undefined;
   /** The running find of one of each host's ids, which other claims wait for. Has at most `size` entries. */
   readonly findsOfFailedHosts = new LazyMap<ContactId, Promise<undefined>>();
   readonly ownerships: Ownerships;
@@ -100,8 +102,6 @@ export class Claims {
 
   constructor(deps: ClaimsDeps) {
     this.#deps = deps;
-    this.ballots = new Ballots(deps);
-    this.silentHosts = new SilentHosts(deps);
     this.ownerships = new Ownerships(deps);
     this.#queues = {
       runtime: deps.options.runtime,
@@ -131,6 +131,12 @@ export class Claims {
    * @throws the errors of `Disgover.claim`.
    */
   async claim(contact: EncodedContact, options: ClaimOptions): Promise<ClaimResult> {
+    const parts = loadClaimant();
+    const { Ballots, Contest, SilentHosts, Turn, claimOfSetError } =
+      parts instanceof Promise ? await parts : parts;
+    options.signal?.throwIfAborted();
+    this.#ballots ??= new Ballots(this.#deps);
+    this.silentHosts ??= new SilentHosts(this.#deps);
     if (this.#deps.arbitration.isSet(contact)) throw claimOfSetError(contact.id);
     if (this.size >= MAX_CALLS) throw new DisgoverError('BUSY', `${this.size} claims run or wait`);
     const { deadAfterMs = limits.claimDeadMs, timeoutMs, signal } = options;
@@ -140,7 +146,14 @@ export class Claims {
     const done = withResolvers<ClaimResult | undefined>();
     const pledge = this.ownerships.pledgeFor(contact, options);
     const call: Call = {
-      contest: new Contest(this.#deps, contact, deadAfterMs, turn, pledge),
+      contest: new Contest(
+        this.#deps,
+        { ballots: this.#ballots, silentHosts: this.silentHosts },
+        contact,
+        deadAfterMs,
+        turn,
+        pledge,
+      ),
       result: done.promise,
     };
     const wasForming = this.#deps.groupSize.isForming;

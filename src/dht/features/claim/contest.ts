@@ -68,11 +68,15 @@ export interface ContestDeps
   readonly confirmer: Pick<Confirmer, 'confirmedValueOf'>;
   readonly handoff: Pick<Handoff, 'whyUnsure' | 'receiver'> | undefined;
   readonly claims: {
-    readonly ballots: Ballots;
-    readonly silentHosts: SilentHosts;
     readonly findsOfFailedHosts: LazyMap<ContactId, Promise<undefined>>;
     readonly ownerships: Pick<Ownerships, 'assertKeyMayRegister' | 'has'>;
   };
+}
+
+/** What the contests of a node have in common. */
+interface Shared {
+  readonly ballots: Ballots;
+  readonly silentHosts: SilentHosts;
 }
 
 export type Decision = Win | { readonly type: 'lose'; readonly owner: EncodedContact };
@@ -111,6 +115,7 @@ export class Contest {
   keeps: 'none' | 'own' | 'all' = 'none';
   readonly pledge: Pledge | undefined;
   readonly #deps: ContestDeps;
+  readonly #shared: Shared;
   readonly #contact: EncodedContact;
   readonly #deadAfterMs: number;
   readonly #turn: Turn;
@@ -132,9 +137,17 @@ export class Contest {
   #hasAwaitedOtherFind = false;
   #whyUndecided: string | Pledge = 'the holders have not answered yet';
 
-  constructor(deps: ContestDeps, contact: EncodedContact, deadAfterMs: number, turn: Turn, pledge?: Pledge) {
+  constructor(
+    deps: ContestDeps,
+    shared: Shared,
+    contact: EncodedContact,
+    deadAfterMs: number,
+    turn: Turn,
+    pledge?: Pledge,
+  ) {
     this.pledge = pledge;
     this.#deps = deps;
+    this.#shared = shared;
     this.#contact = contact;
     this.#deadAfterMs = deadAfterMs;
     this.#turn = turn;
@@ -240,7 +253,7 @@ export class Contest {
    * The owner must have a lease: only then do we ask other nodes whether they still hear from it.
    */
   #stepForKnownSilentOwner(): AfterFind | undefined {
-    const { silentHosts } = this.#deps.claims;
+    const { silentHosts } = this.#shared;
     if (silentHosts.size === 0 || this.#hasTriedTakeOver || this.#isKnownToCluster) return undefined;
     const copy = this.#awaitedOwner ?? knownOwnerOf(this.#deps, this.#contact.id);
     if (!copy?.leaseMs || copy.stamp < this.#newestRegistration.stamp || !silentHosts.isKnownSilent(copy))
@@ -324,7 +337,7 @@ export class Contest {
 
   /** Finds the id's host, and checks whether it responds. Starts probing a host that does not. */
   async #observeOwner(): Promise<OwnerStatus> {
-    const { extensions, claims, alarms, roundTrip } = this.#deps;
+    const { extensions, alarms, roundTrip } = this.#deps;
     const { id } = this.#contact;
     const find = this.#findOwner();
     // An unresponsive owner delays the find by a second or more. So once the find is late, start the wait for the
@@ -341,11 +354,11 @@ export class Contest {
       this.#assertIsNotSet(copy);
       const isHostResponding = copy.silent !== 'host';
       if (isHostResponding) {
-        claims.silentHosts.stopProbing(copy);
+        this.#shared.silentHosts.stopProbing(copy);
         return { type: 'living', contact: copy.contact };
       }
       if (!reservedByCluster)
-        return { type: 'silent', copy, silentSince: claims.silentHosts.startProbing(copy) };
+        return { type: 'silent', copy, silentSince: this.#shared.silentHosts.startProbing(copy) };
     }
 
     const clusterContact = listedByCluster ?? reservedByCluster;
@@ -364,10 +377,10 @@ export class Contest {
   }
 
   #probeKnownOwnerDuring(find: Promise<unknown>): void {
-    const { contacts, claims } = this.#deps;
+    const { contacts } = this.#deps;
     const copy = contacts.bestKnownCopy(this.#contact.id);
     if (copy !== undefined && isHostCopy(copy) && !this.#isOurRegistration(copy))
-      claims.silentHosts.probeDuring(copy, find);
+      this.#shared.silentHosts.probeDuring(copy, find);
   }
 
   /** A set is merged from the contacts of several hosts, so no single host can claim it. */
@@ -418,20 +431,19 @@ export class Contest {
    * or has had time to restart, asks whether it still has the id.
    */
   async #awaitHost(copy: HostCopy, until: number): Promise<RoundResult> {
-    const { claims } = this.#deps;
     this.#awaitedOwner = copy;
     this.#noteRegistration(copy.stamp);
-    this.#hostRestartedAt ??= claims.silentHosts.restartedAt(copy);
+    this.#hostRestartedAt ??= this.#shared.silentHosts.restartedAt(copy);
     const restartGraceMs = this.#hostRestartedAt === undefined ? 0 : times.restartGraceMs;
     this.#turn.extendDeadline(takeoverWaitMsOf(copy, this.#deadAfterMs) + restartGraceMs);
-    const response = await claims.silentHosts.awaitResponse(copy, until, this.#signal);
+    const response = await this.#shared.silentHosts.awaitResponse(copy, until, this.#signal);
     if (typeof response === 'object') return this.#actOnHostsAnswer(copy, response);
-    this.#hostRestartedAt ??= claims.silentHosts.restartedAt(copy);
+    this.#hostRestartedAt ??= this.#shared.silentHosts.restartedAt(copy);
     const isRestartGraceOver = this.#now >= (this.#hostRestartedAt ?? Infinity) + times.restartGraceMs;
     // The host has not responded, so start the next round. Its find decides whether we have waited long enough.
     if (!response && !isRestartGraceOver) return RETRY_AT_ONCE;
     // Ask now, not through another find: by then, an overloaded host may be unresponsive again.
-    const confirmation = await abortable(claims.silentHosts.askAgain(copy), this.#signal);
+    const confirmation = await abortable(this.#shared.silentHosts.askAgain(copy), this.#signal);
     const isStillStarting = confirmation.type === 'silent' && confirmation.isStarting;
     if (isStillStarting) this.#hostRestartedAt ??= this.#now;
     // A restarted host that has not registered the id in time counts as dead.
@@ -462,7 +474,8 @@ export class Contest {
 
   /** Runs a ballot with the next group. If it would replace an owner, first checks once more that the owner is dead. */
   async #runBallotInGroup(dead: DeadOwner): Promise<RoundResult> {
-    const { ballots, ownerships, silentHosts } = this.#deps.claims;
+    const { ballots, silentHosts } = this.#shared;
+    const { ownerships } = this.#deps.claims;
     const group = ballots.pacer.awaitGroup();
     if (group !== undefined) await abortable(group, this.#signal);
     if (dead.owner === undefined) return this.#runBallot(dead);
@@ -474,7 +487,7 @@ export class Contest {
 
   /** Runs one ballot, and turns its outcome into a decision or a pause before the next round. */
   async #runBallot(dead: DeadOwner): Promise<RoundResult> {
-    const { claims, contacts } = this.#deps;
+    const { contacts } = this.#deps;
     const isTakeOver = dead.stamp > NO_STAMP;
     const ownContact = isTakeOver ? contacts.activeRegistration(this.#contact.id) : undefined;
     // With the other host dead, our existing registration has the id, so no vote is needed. `lose` only names
@@ -486,7 +499,7 @@ export class Contest {
     }
     const startedAt = this.#now;
     if (this.keeps === 'none') this.keeps = 'own';
-    const outcome = await claims.ballots.run(this.#contact.id, dead, this.#signal, () => {
+    const outcome = await this.#shared.ballots.run(this.#contact.id, dead, this.#signal, () => {
       this.keeps = 'all';
       // The requests for pledges leave together with those for votes, and so cost no round trip.
       if (!this.#signal.aborted) this.pledge?.ask();
@@ -578,7 +591,7 @@ export class Contest {
    * and would refuse our own claim.
    */
   async #voteAgain(dead: DeadOwner): Promise<boolean> {
-    const ballot = this.#deps.claims.ballots.askOthers(this.#contact.id, dead, this.#signal);
+    const ballot = this.#shared.ballots.askOthers(this.#contact.id, dead, this.#signal);
     const { type } = await ballot.catch((error) => this.#retryOrThrow(error));
     return type === 'granted';
   }
