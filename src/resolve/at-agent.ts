@@ -5,7 +5,7 @@ import { DisgoverError } from '../base/errors.js';
 import { idOfName } from '../base/id/name.js';
 import type { AgentClient } from '../client/agent-client.js';
 import type { Endpoint } from './endpoint.js';
-import { contactsNamed, missIfAlone, otherCase } from './endpoints.js';
+import { contactsNamed, onlyNoNodes, otherCase } from './endpoints.js';
 import type { Pool } from './pool.js';
 
 interface Call {
@@ -58,14 +58,25 @@ export async function namedAtAgent(
     if (again.length === 0) last.drop(isGone);
     return again;
   };
-  const source = { instances, entity: (name: string) => findEntity(name).catch(missIfAlone) };
+  let noNodes: DisgoverError | undefined;
+  const entity = (name: string) =>
+    findEntity(name).catch((error) => {
+      noNodes = onlyNoNodes(error);
+      return undefined;
+    });
+  const source = { instances, entity };
   const found = await contactsNamed(source, name);
   if (found.length > 0) return found;
   await checkReady(client, call);
   // The agent may have got its list during the lookup of the entity.
   const listed = (await client.services(call)).map((service) => service.name);
   const other = listed.includes(name) ? name : otherCase(name, listed);
-  return other === undefined ? found : contactsNamed(source, other);
+  if (other !== undefined) return contactsNamed(source, other);
+  // An agent that has lost its peers knows all names that are left, but one that has met none knows nothing.
+  if (noNodes === undefined || (await client.members(call)).members.length > 1) return found;
+  // The pool keeps its endpoints after an error, but the entity may have been deleted at this agent.
+  last?.drop(() => true);
+  throw noNodes;
 }
 
 /** As `Source.hasFailing`. @throws as the client. */

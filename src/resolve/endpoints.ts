@@ -1,6 +1,7 @@
 // Turns a name into endpoints. DNS, the resolver, the exports and the command all use this rule.
 
 import type { Contact } from '../base/contracts/contact.js';
+import type { DisgoverError } from '../base/errors.js';
 import { type Endpoint, endpointOf, targetOf, withoutDrained } from './endpoint.js';
 
 /** Where names are looked up. Both functions leave out entities that fail their check or are in maintenance. */
@@ -80,10 +81,10 @@ export function otherCase(name: string, services: readonly string[]): string | u
   return services.find((service) => service !== name && service.toLowerCase() === lower);
 }
 
-/** For the failed lookup of an entity. A member without peers knows all names that are left. */
-export function missIfAlone(error: { readonly code?: string }): undefined {
+/** For the failed lookup of an entity. Returns the error if the lookup has reached no node, and throws any other. */
+export function onlyNoNodes(error: DisgoverError): DisgoverError {
   if (error.code !== 'ERR_NO_NODES') throw error;
-  return undefined;
+  return error;
 }
 
 function after<Value, Result>(

@@ -8,7 +8,8 @@ import type { AgentClient } from '../client/agent-client.js';
 import type { Cluster } from '../cluster/index.js';
 import { isFailingAtAgent, namedAtAgent } from './at-agent.js';
 import type { Endpoint } from './endpoint.js';
-import { contactsNamed, missIfAlone, type NameSource, otherCase } from './endpoints.js';
+import { contactsNamed, type NameSource, onlyNoNodes, otherCase } from './endpoints.js';
+import { whyMissIsUnproved } from './misses.js';
 import { nearnessOf } from './nearness.js';
 import type { Pool } from './pool.js';
 import { watchNames } from './watched-names.js';
@@ -68,7 +69,17 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
     // An entity that fails its check is not listed, but caches of the network may still have it.
     if (listed !== undefined || cluster.healthOf(id) !== undefined) return listed;
     last.drop(({ contact }) => isInstanceOf(contact, name));
-    return cluster.node.find(id, { fresh, signal }).catch(missIfAlone);
+    const miss = (noNodes?: DisgoverError) => {
+      const error = whyMissIsUnproved(cluster, noNodes);
+      if (error === undefined) return undefined;
+      // The pool keeps its endpoints after an error, but this member may have unregistered the entity itself.
+      last.drop(() => true);
+      throw error;
+    };
+    return cluster.node.find(id, { fresh, signal }).then(
+      (found) => found ?? miss(),
+      (error) => miss(onlyNoNodes(error)),
+    );
   };
   return {
     lookUp: (name, fresh, last) =>

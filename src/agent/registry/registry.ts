@@ -17,6 +17,7 @@ import {
   type Logger,
   type Runtime,
 } from '../../index.js';
+import { isOwnGroup } from '../../resolve/misses.js';
 import type { Store } from '../store/store.js';
 import { AgentMaintenance } from './agent-maintenance.js';
 import type { Check } from './check.js';
@@ -158,16 +159,20 @@ export class Registry implements RowListener {
   }
 
   /** As `node.find`. Without other nodes, a lone node's list is complete, and a tombstone proves an unlisted id absent. */
-  find(id: ContactId, options: FindOptions): Promise<Contact | undefined> {
+  async find(id: ContactId, options: FindOptions): Promise<Contact | undefined> {
     const { node, rows } = this.#deps;
     // The id is passed as bytes. As text, a client's bare name would cause a warning in the agent's log.
-    return node.find(bytesOfContactId(id), options).catch((error) => {
+    const found = await node.find(bytesOfContactId(id), options).catch((error) => {
       const listed = this.get(id);
       const isDeleted = listed === undefined && rows.rules.tombstones.of(id).length > 0;
-      const isListEnough = node.state === 'alone' || isDeleted;
+      const isListEnough = isOwnGroup(node) || isDeleted;
       if (['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT'].includes(error?.code) && isListEnough) return listed;
       throw error;
     });
+    // Guests may reach each other, but no holder.
+    const cause = found === undefined && this.#deps.whyNotAdmitted();
+    if (cause) throw new DisgoverError('NO_NODES', cause);
+    return found;
   }
 
   /** Whether a failing row of the id is a part of a set, to which hosts outside the cluster may add. */

@@ -6,6 +6,7 @@ import type { TransportInfo } from '../../../base/contracts/transport.js';
 import type { DisgoverError } from '../../../base/errors.js';
 import { joinBytes, utf8 } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
+import { warnOfUnknownOptions } from '../../../base/process-warnings.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
 import { shuffled } from '../../../base/runtime/random.js';
 import { wallClock } from '../../../base/runtime/wall-clock.js';
@@ -56,6 +57,11 @@ export class Bootstrap implements BootstrapView {
 
   get state(): JoinState {
     return this.#join.state;
+  }
+
+  /** Whether the node waits for a control plane to admit it. */
+  get isGuest(): boolean {
+    return this.#join.isGuest;
   }
 
   /** Whether the node has ever been `joined`. */
@@ -116,7 +122,9 @@ export class Bootstrap implements BootstrapView {
     this.#join.setSeeds(SEEDS_OPTION_ORIGIN, shuffled(runtime, targets));
   }
 
-  retry({ signal }: CallOptions = NO_OPTIONS): Promise<void> {
+  retry(options: CallOptions = NO_OPTIONS): Promise<void> {
+    warnOfUnknownOptions('bootstrap.retry', options, ['signal']);
+    const { signal } = options;
     return this.#join.askAllSeeds(signal);
   }
 

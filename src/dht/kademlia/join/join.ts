@@ -147,6 +147,11 @@ export class Join {
     return this.wasJoined || this.#hasRunAlone ? undefined : this.seeds.rejection;
   }
 
+  /** Whether a seed treats this node as a guest. A guest's PINGs get responses, so it may have been `joined` briefly. */
+  get isGuest(): boolean {
+    return !this.#hasRunAlone && this.seeds.all.some(({ fault }) => fault?.fault === 'GUEST');
+  }
+
   /** Replaces the seeds that `origin` supplies. New seeds are asked at once if the routing table is empty. */
   setSeeds(origin: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;

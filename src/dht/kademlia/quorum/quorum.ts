@@ -39,7 +39,7 @@ export interface QuorumDeps {
   readonly routing: Pick<Routing, 'knowsNobody' | 'closest'>;
   readonly client: Pick<RpcClient, 'ping' | 'confirm'>;
   readonly liveness: Liveness;
-  readonly bootstrap: { readonly state: string; readonly wasJoined: boolean };
+  readonly bootstrap: { readonly state: string; readonly wasJoined: boolean; readonly isGuest: boolean };
   readonly roundTrip: { readonly deadlineMs: number };
 }
 
@@ -92,7 +92,7 @@ export class Quorum {
     const { options, bootstrap, routing, liveness } = this.#deps;
     if (options.expected !== 1 || !routing.knowsNobody) return false;
     // Knowing nobody is not enough: a node that has yet to reach its seeds knows nobody either.
-    const isFirstOrLastNode = bootstrap.state === 'alone' || bootstrap.wasJoined;
+    const isFirstOrLastNode = bootstrap.state === 'alone' || (bootstrap.wasJoined && !bootstrap.isGuest);
     // A node that has just stopped responding may still be running behind a partition.
     return isFirstOrLastNode && liveness.recentlySilentNodes().length === 0;
   }
