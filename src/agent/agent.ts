@@ -4,10 +4,11 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { hideCertificates, renewTls, tlsOf } from '../../transports/sockets/renew-tls.js';
 import type { CertificateEnd } from '../base/contracts/transport.js';
-import { detailOf } from '../base/errors.js';
+import { DisgoverError, detailOf, shown } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { checkInteger } from '../base/option-checks.js';
+import { warnOfMisspelledOptions, warnOfUnknownOptions, warnOnce } from '../base/process-warnings.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import type { Reloaded } from '../client/operations.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
@@ -122,8 +123,10 @@ const silent: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error()
  */
 export function startAgent(
   options: AgentOptions,
-  { signal }: { readonly signal?: AbortSignal } = {},
+  call: { readonly signal?: AbortSignal } = {},
 ): Promise<Agent> {
+  warnOfUnknownOptions('startAgent', call, ['signal']);
+  const { signal } = call;
   return startAgentOn({ openStore: FileStore.open, diskSpaceOf, probe, serveHttp }, options, signal);
 }
 
@@ -145,6 +148,7 @@ export async function startAgentOn(
   const call = signal === undefined ? {} : { signal };
   const { roles = [], requires = [], needs = [], automatic = true, requireControl = false } = options;
   const { dataDir, dns, probeMs, compareMs, beaconMs, onReload } = options;
+  warnOfIgnoredOptions('startAgent', options);
   // Invalid options must fail before this member joins.
   if (dns !== undefined) settingsOf(dns);
   checkServices(options.services ?? []);
@@ -275,7 +279,12 @@ export async function startAgentOn(
     state = 'ready';
     stops.push(logWarnings(deps));
     const { url, reload: reloadHttp } = server;
-    const reload: Agent['reload'] = ({ node: { transport, seeds = [], secret = [] }, http, services }) => {
+    const reload: Agent['reload'] = (given) => {
+      // A caller may pass all options of the start again.
+      warnOfIgnoredOptions('agent.reload', given);
+      warnOfMisspelledOptions('agent.reload: node', given.node, ['transport', 'seeds', 'secret']);
+      const { http, services } = given;
+      const { transport, seeds = [], secret = [] } = given.node;
       checkServices(services ?? []);
       // HTTP first, as it may throw: a public address without tokens is refused.
       reloadHttp(http);
@@ -286,7 +295,10 @@ export async function startAgentOn(
       return services === undefined ? Promise.resolve() : declared.apply(services);
     };
     // `close` may be used as an event handler, so the argument can be anything.
-    const close: Agent['close'] = async (given) => end(graceIn(Object(given)) ?? graceMs);
+    const close: Agent['close'] = async (given) => {
+      warnOfUnknownOptions('agent.close', given, ['graceMs']);
+      return end(graceIn(Object(given)) ?? graceMs);
+    };
     const own = { id: node.id, http: url, dns: dnsServer?.address, reload, close };
     const agent: Agent = Object.assign(Object.create(deps) as AgentDeps, own);
     return agent;
@@ -344,4 +356,33 @@ async function withStore(
     ...(!hasId && { identity: await openIdentity(join(dataDir, 'node.key')) }),
     ...(peers && { seeds: [...(node.seeds ?? []), peers] }),
   };
+}
+
+// These are records, so that the compiler notices a missing name.
+const OPTIONS = Object.keys({
+  ...{ node: 1, name: 1, roles: 1, tags: 1, prefer: 1, requires: 1, needs: 1, automatic: 1 },
+  ...{ requireControl: 1, probeMs: 1, compareMs: 1, beaconMs: 1, dataDir: 1, graceMs: 1 },
+  ...{ control: 1, joins: 1, permissions: 1, readers: 1, orders: 1 },
+  ...{ checkNetworks: 1, services: 1, onReload: 1, http: 1, dns: 1 },
+} satisfies Record<keyof AgentOptions, number>);
+const HTTP_OPTIONS = Object.keys({
+  ...{ host: 1, port: 1, tokens: 1, insecure: 1, tls: 1, allowedHosts: 1, allowedOrigins: 1, limits: 1 },
+} satisfies Record<keyof HttpOptions, number>);
+
+/** The node, the DNS server and the services refuse unknown options themselves. */
+function warnOfIgnoredOptions(where: string, options: Partial<AgentOptions>): void {
+  const { http, dns, control, joins = 'rule', readers, permissions, orders } = options;
+  warnOfUnknownOptions(where, options, OPTIONS);
+  warnOfUnknownOptions(`${where}: http`, http, HTTP_OPTIONS);
+  for (const token of http?.tokens ?? [])
+    warnOfUnknownOptions(`${where}: http.tokens`, token, ['token', 'scopes']);
+  for (const address of dns?.alsoAt ?? [])
+    warnOfUnknownOptions(`${where}: dns.alsoAt`, address, ['host', 'port']);
+  const warn = (detail: string) => warnOnce(new DisgoverError('BAD_OPTION', `${where}: ${detail}`));
+  if (joins !== 'rule' && joins !== 'manual')
+    warn(`joins must be "rule" or "manual", got ${shown(joins)}, so nodes join without approval`);
+  const needsController =
+    joins === 'manual' || readers || Object.keys({ ...permissions, ...orders }).length > 0;
+  if (needsController && control === undefined)
+    warn('only a controller uses joins, readers, permissions and orders: set control');
 }

@@ -4,6 +4,7 @@ import type { ContactArgument } from '../base/contracts/contact.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { isWholeId } from '../base/id/whole-id.js';
+import { warnOfUnknownOptions } from '../base/process-warnings.js';
 import type { Twin } from '../cluster/index.js';
 import type { Member } from '../cluster/member.js';
 import type { BootstrapReport } from '../dht/join-report.js';
@@ -23,7 +24,7 @@ import type { AgentChange, Entry, HealthFilter } from './entry.js';
 import type { AgentWarning, Reloaded } from './operations.js';
 import { type CheckResult, type PutOptions, put, type Report } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
-import { warnOfContact, warnOfMiss } from './warnings.js';
+import { warnOfBareName, warnOfContact, warnOfMiss, warnOfOptions, warnOfTtl } from './warnings.js';
 import { type WatchOptions, watch } from './watch.js';
 
 export interface FindOptions extends HealthFilter, CallOptions {
@@ -140,6 +141,7 @@ export class AgentClient {
 
   /** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`. */
   constructor(options: AgentClientOptions | string | URL = {}) {
+    warnOfUnknownOptions('AgentClient', options, ['url', 'token', 'timeoutMs', 'fetch']);
     const isUrl = typeof options === 'string' || options instanceof URL;
     this.#connection = new Connection(isUrl ? { url: String(options) } : options);
   }
@@ -150,6 +152,7 @@ export class AgentClient {
 
   /** The contact of an id, given as text, as bytes or as `{ name }`. Undefined if there is none. */
   async find<Data = unknown>(id: IdInput, options: FindOptions = {}): Promise<Entry<Data> | undefined> {
+    warnOfOptions('find', options, 'fresh', 'alive', 'maxAgeMs', 'health', 'onMiss');
     const { fresh, alive, maxAgeMs, health, onMiss, ...call } = options;
     if (maxAgeMs !== undefined && !(typeof maxAgeMs === 'number' && maxAgeMs >= 0))
       throw new DisgoverError('BAD_DURATION', `maxAgeMs: 0 ms or more, got ${shown(maxAgeMs)}`);
@@ -163,14 +166,16 @@ export class AgentClient {
 
   /** Looks an id up in the network and reports each node that was asked. */
   async trace(id: IdInput, call: CallOptions = {}): Promise<LookupTrace> {
+    warnOfOptions('trace', call);
     return this.#lookUp(`trace/${segment(id)}`, call);
   }
 
   /** All contacts that living members have registered, sorted by id. `timeoutMs` applies to each page. */
   async *list<Data = unknown>(options: Omit<PageOptions, 'cursor'> = {}): AsyncGenerator<Entry<Data>, void> {
+    warnOfOptions('list', options, 'service', 'where', 'health', 'limit');
     let cursor: string | undefined;
     do {
-      const { contacts, next } = await this.page<Data>({ ...options, cursor });
+      const { contacts, next } = await this.#page<Data>({ ...options, cursor });
       yield* contacts;
       cursor = next ?? undefined;
     } while (cursor !== undefined);
@@ -178,7 +183,11 @@ export class AgentClient {
 
   /** One page of `list()`, with the cursor of the next page. */
   page<Data = unknown>(options: PageOptions = {}): Promise<ContactPage<Data>> {
-    const { limit, cursor, service, where, health, ...call } = options;
+    warnOfOptions('page', options, 'service', 'where', 'health', 'limit', 'cursor');
+    return this.#page(options);
+  }
+
+  #page<Data>({ limit, cursor, service, where, health, ...call }: PageOptions): Promise<ContactPage<Data>> {
     const query = { ...filter({ service, where, health }), limit, cursor };
     return this.#connection.json('contacts', { ...call, field: 'contacts', query });
   }
@@ -193,12 +202,25 @@ export class AgentClient {
     contact: ContactArgument<unknown, string>,
     options: RegisterOptions = {},
   ): Promise<Registration> {
+    warnOfOptions(
+      'register',
+      options,
+      'ttlMs',
+      'check',
+      'checks',
+      'standby',
+      'onWarning',
+      'onRetry',
+      'onConnect',
+    );
     warnOfContact(contact, options.onWarning);
+    warnOfTtl(contact, options.onWarning);
     return Registration.begin(this.#connection, contact, options);
   }
 
   /** Registers a contact until `deregister`. It outlives this program, and a restart with a data directory. */
   async put(contact: ContactArgument<unknown, string>, options: PutOptions = {}): Promise<Entry> {
+    warnOfOptions('put', options, 'check', 'checks', 'standby', 'onWarning');
     warnOfContact(contact, options.onWarning);
     return (await put(this.#connection, contact, options)).contact;
   }
@@ -208,56 +230,71 @@ export class AgentClient {
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` if a program hosts it with the library.
    */
   async deregister(id: IdInput, call: CallOptions = {}): Promise<boolean> {
-    return this.#isFound(`contacts/${segment(id)}`, { ...call, method: 'DELETE' });
+    warnOfOptions('deregister', call);
+    return this.#isFound(id, `contacts/${segment(id)}`, { ...call, method: 'DELETE' });
   }
 
   /**
    * Takes a contact out of lists and finds until `endMaintenance`. Resolves to false if there is none.
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` unless this agent hosts it.
    */
-  async startMaintenance(id: IdInput, { reason, ...call }: MaintenanceOptions = {}): Promise<boolean> {
+  async startMaintenance(id: IdInput, options: MaintenanceOptions = {}): Promise<boolean> {
+    warnOfOptions('startMaintenance', options, 'reason');
+    const { reason, ...call } = options;
     const path = `contacts/${segment(id)}/maintenance`;
-    return this.#isFound(path, { ...call, method: 'PUT', query: { reason: reason || undefined } });
+    return this.#isFound(id, path, { ...call, method: 'PUT', query: { reason: reason || undefined } });
   }
 
   /** Resolves and rejects as `startMaintenance`. */
   async endMaintenance(id: IdInput, call: CallOptions = {}): Promise<boolean> {
-    return this.#isFound(`contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' });
+    warnOfOptions('endMaintenance', call);
+    return this.#isFound(id, `contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' });
   }
 
   /** Takes all present and later contacts of this agent out of lists and finds. Needs the scope `write`. */
-  async startAgentMaintenance({ reason, ...call }: MaintenanceOptions = {}): Promise<void> {
+  async startAgentMaintenance(options: MaintenanceOptions = {}): Promise<void> {
+    warnOfOptions('startAgentMaintenance', options, 'reason');
+    const { reason, ...call } = options;
     const query = { reason: reason || undefined };
     await this.#connection.json('maintenance', { ...call, method: 'PUT', query });
   }
 
   /** Contacts with a maintenance of their own stay in it. */
   async endAgentMaintenance(call: CallOptions = {}): Promise<void> {
+    warnOfOptions('endAgentMaintenance', call);
     await this.#connection.json('maintenance', { ...call, method: 'DELETE' });
   }
 
   /** The registrations of this agent, also failing ones and standbys that no list shows. */
   async hosted(call: CallOptions = {}): Promise<readonly Entry[]> {
+    warnOfOptions('hosted', call);
     return (await this.#connection.json<{ contacts: Entry[] }>('hosted', { ...call, field: 'contacts' }))
       .contacts;
   }
 
   /** Makes the agent read its configuration again. Needs the scope `admin`. @throws AgentError `ERR_RELOAD_FAILED`. */
   async reload(call: CallOptions = {}): Promise<Reloaded> {
+    warnOfOptions('reload', call);
     return this.#connection.json<Reloaded>('reload', { ...call, method: 'POST', field: 'needsRestart' });
   }
 
   /** The checks of a contact. Undefined unless this agent hosts it. */
   async checks(id: IdInput, call: CallOptions = {}): Promise<readonly CheckResult[] | undefined> {
-    return unlessUnknown(this.#field(`contacts/${segment(id)}/checks`, 'checks', call));
+    warnOfOptions('checks', call);
+    return unlessUnknown(this.#field(`contacts/${segment(id)}/checks`, 'checks', call), () =>
+      warnOfBareName(id),
+    );
   }
 
   /** Sets the status of a TTL check until the next report or renewal. False if this agent lacks it. */
   async report(id: IdInput, report: Report, call: CallOptions = {}): Promise<boolean> {
-    return this.#isFound(`contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report });
+    warnOfOptions('report', call);
+    return this.#isFound(id, `contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report });
   }
 
-  async services({ health, ...call }: HealthFilter & CallOptions = {}): Promise<readonly ServiceSummary[]> {
+  async services(options: HealthFilter & CallOptions = {}): Promise<readonly ServiceSummary[]> {
+    warnOfOptions('services', options, 'health');
+    const { health, ...call } = options;
     return this.#field('services', 'services', { ...call, query: { health } });
   }
 
@@ -266,14 +303,17 @@ export class AgentClient {
     service: string,
     options: HealthFilter & CallOptions = {},
   ): Promise<readonly Entry<Data>[]> {
-    return (await this.service<Data>(service, options)).instances;
+    warnOfOptions('instances', options, 'health');
+    return (await this.#service<Data>(service, options)).instances;
   }
 
   /** The instances, and which of them are near the agent by `prefer`: tag names, by default the agent's. */
-  service<Data = unknown>(
-    name: string,
-    { health, prefer, ...call }: ServiceOptions = {},
-  ): Promise<Service<Data>> {
+  service<Data = unknown>(name: string, options: ServiceOptions = {}): Promise<Service<Data>> {
+    warnOfOptions('service', options, 'health', 'prefer');
+    return this.#service(name, options);
+  }
+
+  #service<Data>(name: string, { health, prefer, ...call }: ServiceOptions): Promise<Service<Data>> {
     const path = `services/${encodeURIComponent(name)}`;
     const ask = (query: Query) =>
       this.#connection.json<Service<Data>>(path, { ...call, query, field: 'instances' });
@@ -285,6 +325,7 @@ export class AgentClient {
   }
 
   members(call: CallOptions = {}): Promise<Members> {
+    warnOfOptions('members', call);
     return this.#connection.json('members', { ...call, field: 'members' });
   }
 
@@ -294,22 +335,26 @@ export class AgentClient {
    * @throws AgentError `ERR_MEMBER_NOT_FOUND`, `ERR_AMBIGUOUS_NAME`.
    */
   async forget(name?: string, call: CallOptions = {}): Promise<readonly ContactId[]> {
+    warnOfOptions('forget', call);
     const path = name === undefined ? 'members/forget' : `members/forget/${nameSegment(name)}`;
     return this.#field(path, 'forgotten', { ...call, method: 'POST' });
   }
 
   /** How the agent's node has found other nodes, or why it has found none. */
   bootstrap(call: CallOptions = {}): Promise<BootstrapReport> {
+    warnOfOptions('bootstrap', call);
     return this.#connection.json('bootstrap', { ...call, field: 'seeds' });
   }
 
   /** The routing table of the agent's node, and the size of each of its collections. */
   routing(call: CallOptions = {}): Promise<Routing> {
+    warnOfOptions('routing', call);
     return this.#connection.json('routing', { ...call, field: 'snapshot' });
   }
 
   /** The control plane, which decides which nodes are members. */
   control(call: CallOptions = {}): Promise<Control> {
+    warnOfOptions('control', call);
     return this.#connection.json('control', { ...call, field: 'state' });
   }
 
@@ -317,22 +362,24 @@ export class AgentClient {
    * Up to 1,000 decisions of the control plane, from the number `after` + 1 on; with `latest`, at most so
    * many from the end. Only controllers answer.
    */
-  async log({
-    after = 0,
-    latest,
-    ...call
-  }: CallOptions & { readonly after?: number; readonly latest?: number } = {}): Promise<readonly Decision[]> {
+  async log(
+    options: CallOptions & { readonly after?: number; readonly latest?: number } = {},
+  ): Promise<readonly Decision[]> {
+    warnOfOptions('log', options, 'after', 'latest');
+    const { after = 0, latest, ...call } = options;
     const query = { after, limit: latest ?? 1_000, latest: latest === undefined ? undefined : true };
     return this.#field('log', 'entries', { ...call, query });
   }
 
   /** The replica groups of the members. */
   orders(call: CallOptions = {}): Promise<Orders> {
+    warnOfOptions('orders', call);
     return this.#connection.json('orders', { ...call, field: 'orders' });
   }
 
   /** The order that is responsible for an id, and its herald. */
   where(id: IdInput, call: CallOptions = {}): Promise<Place> {
+    warnOfOptions('where', call);
     return this.#connection.json(`where/${segment(id)}`, { ...call, field: 'shard' });
   }
 
@@ -345,21 +392,25 @@ export class AgentClient {
     id: IdInput,
     call: CallOptions = {},
   ): Promise<{ readonly node: ContactId; readonly member: number }> {
+    warnOfOptions('approve', call);
     return this.#decide('approve', id, call);
   }
 
   /** Keeps a node out until it is approved. */
   deny(id: IdInput, call: CallOptions = {}): Promise<{ readonly node: ContactId }> {
+    warnOfOptions('deny', call);
     return this.#decide('deny', id, call);
   }
 
   /** Excludes a member until it is approved again. */
   remove(id: IdInput, call: CallOptions = {}): Promise<{ readonly node: ContactId }> {
+    warnOfOptions('remove', call);
     return this.#decide('remove', id, call);
   }
 
   /** Begins a new epoch of the log, and resolves to its number. Needs a controller, and the scope `admin`. */
   async newEpoch(call: CallOptions = {}): Promise<number> {
+    warnOfOptions('newEpoch', call);
     return this.#field('control/epoch', 'epoch', { ...call, method: 'POST' });
   }
 
@@ -376,6 +427,7 @@ export class AgentClient {
 
   /** Resolves also if the agent is not ready: see `status`. Rejects while the agent starts or ends. */
   async health(call: CallOptions = {}): Promise<Health> {
+    warnOfOptions('health', call);
     const request = { ...call, field: 'status', accepts: UNAVAILABLE };
     const health = await this.#connection.json<Health>('health', request);
     const answer = { status: UNAVAILABLE, requestId: undefined };
@@ -391,6 +443,7 @@ export class AgentClient {
    * `health` adds changes of the type `health`, and `unhealthy` to `all`.
    */
   watch(options: ContactFilter & WatchOptions = {}): AsyncIterableIterator<AgentChange, undefined> {
+    warnOfOptions('watch', options, 'service', 'where', 'health', 'after', 'onConnect', 'onRetry');
     return watch(this.#connection, filter(options), options);
   }
 
@@ -400,8 +453,10 @@ export class AgentClient {
   }
 
   /** Resolves to false if the agent lacks the contact. */
-  async #isFound(path: string, request: Request): Promise<boolean> {
-    return (await unlessUnknown(this.#connection.exchange(path, request))) !== undefined;
+  async #isFound(id: IdInput, path: string, request: Request): Promise<boolean> {
+    return (
+      (await unlessUnknown(this.#connection.exchange(path, request), () => warnOfBareName(id))) !== undefined
+    );
   }
 
   /** Sends the time limit along, so that the agent can answer how far the lookup came. */

@@ -1,38 +1,68 @@
 // Warns of calls with which the caller has probably meant something else.
 
-import { warn } from '#platform';
-import { DisgoverError, quote } from '../base/errors.js';
+import { DisgoverError, quote, shown } from '../base/errors.js';
 import { contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { bareNameText, looksLikeName, nameMeantBy } from '../base/id/name.js';
-import { limits } from '../base/limits.js';
 import { misplacedAddress } from '../base/misplaced-address.js';
+import { warnOfUnknownOptions, warnOnce } from '../base/process-warnings.js';
 import { type AgentError, NameOfService } from './agent-error.js';
 
-// The messages of each code. Each list is bounded by limits.warningsOfACode.
-const warned = new Map<string, readonly string[]>();
+const CALL = ['signal', 'timeoutMs'];
+const CONTACT_FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'checks', 'standby'];
+const LIFETIMES =
+  'for a lifetime, give register the option ttlMs in milliseconds, or the contact a ttl in seconds';
 
-/** The process warns once of each cause. */
-function warnOnce({ message, code }: DisgoverError): void {
-  const messages = warned.get(code) ?? [];
-  if (messages.includes(message) || messages.length >= limits.warningsOfACode) return;
-  warned.set(code, [...messages, message]);
-  warn(message, code, undefined);
+/** `own`: the options of the method, besides those of every call. */
+export function warnOfOptions<Options>(
+  method: string,
+  options: Options,
+  ...own: (keyof Options & string)[]
+): void {
+  warnOfUnknownOptions(`AgentClient.${method}`, options, [...own, ...CALL], (name) =>
+    /^(?:ttl|lease)/i.test(name) ? LIFETIMES : undefined,
+  );
 }
 
-export function warnOfContact(contact: unknown, onWarning = warnOnce): void {
-  const warning = misplacedAddress(Object(contact));
+export function warnOfContact(
+  contact: unknown,
+  onWarning: (warning: DisgoverError) => void = warnOnce,
+): void {
+  const warning = misplacedAddress(Object(contact)) ?? mistypedName(Object(contact));
   if (warning !== undefined) onWarning(warning);
 }
 
-export function warnOfMiss(given: IdInput, miss: AgentError): void {
-  const detail = adviceFor(given, miss);
-  if (detail !== undefined) warnOnce(new DisgoverError('NOT_FOUND', detail));
+/** `register` replaces the contact's `ttl`, so the agent cannot refuse an invalid one. */
+export function warnOfTtl(contact: unknown, onWarning: (warning: DisgoverError) => void = warnOnce): void {
+  const ttl = Object(contact).ttl ?? 0;
+  if (typeof ttl !== 'number')
+    onWarning(
+      new DisgoverError('BAD_TTL', `register ignores a ttl of ${shown(ttl)}: give a number of seconds`),
+    );
 }
 
-function adviceFor(given: IdInput, miss: AgentError): string | undefined {
-  const id = contactIdOf(given);
-  if (!(miss instanceof NameOfService))
-    return given === id && looksLikeName(id) ? bareNameText(id) : undefined;
-  const name = quote(nameMeantBy(id) ?? id);
-  return `no entity has the name ${name}, but a service has: call instances(${name})`;
+function mistypedName(contact: Readonly<Record<string, unknown>>): DisgoverError | undefined {
+  if (contact.id !== undefined || contact.name !== undefined) return undefined;
+  // An instance of a service needs no name, and may have fields for its arbiter.
+  const mayMeanName = (field: string) => contact.service === undefined || /^n[ame]{2,4}s?$/i.test(field);
+  const field = Object.keys(contact).find(
+    (one) => typeof contact[one] === 'string' && !CONTACT_FIELDS.includes(one) && mayMeanName(one),
+  );
+  if (field === undefined) return undefined;
+  const detail = `a contact has the field ${quote(field)} but no name or id, so it gets a random id: set name`;
+  return new DisgoverError('UNKNOWN_FIELD', detail);
+}
+
+/** Call it if no contact has the id. */
+export function warnOfBareName(given: IdInput): void {
+  if (typeof given === 'string' && looksLikeName(contactIdOf(given)))
+    warnOnce(new DisgoverError('NOT_FOUND', bareNameText(given)));
+}
+
+export function warnOfMiss(given: IdInput, miss: AgentError): void {
+  if (miss instanceof NameOfService) {
+    const id = contactIdOf(given);
+    const name = quote(nameMeantBy(id) ?? id);
+    const detail = `no entity has the name ${name}, but a service has: call instances(${name})`;
+    warnOnce(new DisgoverError('NOT_FOUND', detail));
+  } else warnOfBareName(given);
 }

@@ -3,6 +3,7 @@
 import type { Contact } from '../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
+import { warnOfUnknownOptions } from '../base/process-warnings.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
@@ -68,8 +69,10 @@ export class ClusterObserver implements Extension {
   }
 
   /** Like `cluster.list()`. */
-  list(): readonly Contact[] {
-    return this.#list.contacts();
+  list(options: { readonly where?: (contact: Contact) => boolean } = {}): readonly Contact[] {
+    warnOfUnknownOptions('observer.list', options, ['where']);
+    const contacts = this.#list.contacts();
+    return typeof options?.where === 'function' ? contacts.filter(options.where) : contacts;
   }
 
   /** Like `cluster.unhealthy()`. */
@@ -148,8 +151,10 @@ export class ClusterObserver implements Extension {
  */
 export async function observeCluster(
   node: Disgover,
-  { signal }: { readonly signal?: AbortSignal } = {},
+  options: { readonly signal?: AbortSignal } = {},
 ): Promise<ClusterObserver | undefined> {
+  warnOfUnknownOptions('observeCluster', options, ['signal']);
+  const { signal } = options;
   checkNode('observeCluster', node);
   signal?.throwIfAborted();
   const observer = new ClusterObserver(node);

@@ -2,7 +2,9 @@
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { Runtime } from '../base/contracts/runtime.js';
-import { DisgoverError, quote, shown } from '../base/errors.js';
+import { DisgoverError, detailOf, quote, shown } from '../base/errors.js';
+import { unreadData } from '../base/misplaced-address.js';
+import { warnOnce } from '../base/process-warnings.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import { randomFraction } from '../base/runtime/random.js';
 import type { Endpoint } from './endpoint.js';
@@ -102,6 +104,10 @@ export class Pools {
     entry.version = this.source.version?.(name, pool.endpoints);
     const found = this.source.lookUp(name, fresh, pool);
     const keep = (contacts: readonly Contact[]) => {
+      // The host of an entity cannot know that callers will resolve it, so it may not have warned.
+      const unread = !entry.hasContacts && contacts[0] && unreadData(contacts[0]);
+      if (unread)
+        warnOnce(new DisgoverError(unread.fault, `${quote(name)}: ${detailOf(unread)}`), 'resolver');
       entry.hasContacts = contacts.length > 0;
       return this.#keep(entry, endpointsOf(contacts));
     };

@@ -1,5 +1,6 @@
 // The compliance suite for back ends of the control plane. It imports no test runner and no back end.
 
+import { warnOfUnknownOptions } from '../base/process-warnings.js';
 import { type CreateBackend, type Facts, Fixture } from './backend-suite/fixture.js';
 import { keyFacts } from './backend-suite/key-facts.js';
 import { leaseFacts } from './backend-suite/lease-facts.js';
@@ -16,8 +17,10 @@ import { registerSuite, type TestRunner } from './suite.js';
 export function backendSuite(
   runner: TestRunner,
   create: CreateBackend,
-  { name = 'a back end' }: { readonly name?: string } = {},
+  options: { readonly name?: string } = {},
 ): void {
+  warnOfUnknownOptions('backendSuite', options, ['name']);
+  const { name = 'a back end' } = options;
   const groups: Record<string, Facts> = {
     'its keys': keyFacts,
     'its leases': leaseFacts,

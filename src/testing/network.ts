@@ -4,6 +4,7 @@ import type { MemoryAddress as Address, Attach, MemoryNetwork } from '../base/co
 import type { Timer } from '../base/contracts/runtime.js';
 import { shown } from '../base/errors.js';
 import { badOption } from '../base/option-checks.js';
+import { warnOfUnknownOptions } from '../base/process-warnings.js';
 import { type HostTraffic, SimulatedHost } from './host.js';
 import { type DrawLatency, type Latency, latencyOf } from './latency.js';
 import { PausableProcess, type SimulatedProcess } from './process.js';
@@ -70,16 +71,21 @@ export class SimulatedNetwork implements MemoryNetwork {
   #atCut: DialFailure = 'silent';
   #atClosedPort: DialFailure = 'refused';
 
-  constructor(
-    runtime: VirtualRuntime,
-    {
+  constructor(runtime: VirtualRuntime, options: SimulatedNetworkOptions = {}) {
+    warnOfUnknownOptions('SimulatedNetwork', options, [
+      'latencyMs',
+      'loss',
+      'cuts',
+      'closedPorts',
+      'idleTimeoutMs',
+    ]);
+    const {
       latencyMs = 10,
       loss = 0,
       cuts = 'silent',
       closedPorts = 'refused',
       idleTimeoutMs = Infinity,
-    }: SimulatedNetworkOptions = {},
-  ) {
+    } = options;
     this.#runtime = runtime;
     this.#random = () => runtime.random();
     this.latencyMs = latencyMs;
@@ -187,7 +193,9 @@ export class SimulatedNetwork implements MemoryNetwork {
    *
    * With `silent`, the whole machine has gone: its peers are told nothing, and their dials get no answer.
    */
-  crash(host: string, { silent = false }: { readonly silent?: boolean } = {}): void {
+  crash(host: string, options: { readonly silent?: boolean } = {}): void {
+    warnOfUnknownOptions('crash', options, ['silent']);
+    const { silent = false } = options;
     const gone = this.#host(host);
     gone.isSilent = silent;
     gone.isFrozen = false;

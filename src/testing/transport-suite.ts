@@ -1,4 +1,5 @@
 // The compliance suite for transports. It imports no test runner.
+import { warnOfUnknownOptions } from '../base/process-warnings.js';
 import { registerSuite, type TestRunner } from './suite.js';
 import { closeFacts } from './transport-suite/close-facts.js';
 import { type CreateTransport, type Facts, Fixture, NotDeclared } from './transport-suite/fixture.js';
@@ -26,8 +27,10 @@ export interface TransportSuiteOptions {
 export function transportSuite(
   runner: TestRunner,
   create: CreateTransport,
-  { name = 'a transport', listener = create, waitMs = 1_500 }: TransportSuiteOptions = {},
+  options: TransportSuiteOptions = {},
 ): void {
+  warnOfUnknownOptions('transportSuite', options, ['name', 'listener', 'waitMs']);
+  const { name = 'a transport', listener = create, waitMs = 1_500 } = options;
   const groups: Record<string, Facts> = {
     'listening and dialling': transportFacts,
     'its frames': frameFacts,

@@ -2,6 +2,7 @@
 
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
 import { checkInteger } from '../base/option-checks.js';
+import { warnOfUnknownOptions } from '../base/process-warnings.js';
 import { SeededRandom } from './seeded-random.js';
 import { TimerHeap } from './timer-heap.js';
 
@@ -44,7 +45,9 @@ export class VirtualRuntime implements Runtime {
   #isDriven = false;
 
   /** @throws DisgoverError `ERR_BAD_OPTION` */
-  constructor({ seed = 1, epochMs = 1_767_225_600_000 }: VirtualRuntimeOptions = {}) {
+  constructor(options: VirtualRuntimeOptions = {}) {
+    warnOfUnknownOptions('VirtualRuntime', options, ['seed', 'epochMs']);
+    const { seed = 1, epochMs = 1_767_225_600_000 } = options;
     checkInteger('seed', seed, 0, Number.MAX_SAFE_INTEGER);
     this.seed = seed;
     this.#random = new SeededRandom(seed);
@@ -108,10 +111,9 @@ export class VirtualRuntime implements Runtime {
    * Advances time until the promise settles, and returns its result. Rejects if a timer throws, if no timer
    * is left while the promise is pending, or after `maxMs`.
    */
-  async run<T>(
-    task: PromiseLike<T> | (() => T | PromiseLike<T>),
-    { maxMs = 3_600_000 }: RunOptions = {},
-  ): Promise<T> {
+  async run<T>(task: PromiseLike<T> | (() => T | PromiseLike<T>), options: RunOptions = {}): Promise<T> {
+    warnOfUnknownOptions('VirtualRuntime.run', options, ['maxMs']);
+    const { maxMs = 3_600_000 } = options;
     const startMs = this.#now;
     let isSettled = false;
     const settled = () => {

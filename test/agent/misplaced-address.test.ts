@@ -3,8 +3,10 @@ import { expect } from 'chai';
 import { misplacedAddress } from '../../src/base/misplaced-address.js';
 import { AgentClient } from '../../src/client/index.js';
 import type { Disgover } from '../../src/index.js';
+import { resolver } from '../../src/resolve/index.js';
 import { withAgents } from '../support/agents.js';
 import { built } from '../support/command.js';
+import { warningsDuring } from '../support/process-warnings.js';
 import { runQuickly } from '../support/quick-command.js';
 
 const CODE = 'ERR_OPTION_IN_CONTACT';
@@ -71,5 +73,35 @@ describe('an address outside data', () => {
       );
       expect(code).to.equal(0);
       expect(stderr).to.match(/^warning: OPTION_IN_CONTACT: .*\n$/);
+    }));
+});
+
+describe('data that the resolver does not read', () => {
+  it('is a mistake in a contact with a port or a service', () => {
+    for (const contact of [
+      { data: { ip: '10.0.0.7', port: 5432 } },
+      { data: { hostname: 'a', port: '5432' } },
+      { data: { host: 'a', port: '80/tcp' } },
+      { service: 'a', data: { baseUrl: 'http://a' } },
+      { service: 'a', data: 'http://a' },
+      ...['heavy', '0.5', -1, 65_536, false].map((weight) => ({ service: 'a', data: { weight } })),
+    ])
+      expect(misplacedAddress(contact)?.code, JSON.stringify(contact)).to.equal(CODE);
+    for (const contact of [
+      { data: { port: 80 } },
+      { data: { port: 'Hamburg' } },
+      { data: { host: 'a', hostname: 'b', port: 80 } },
+      { data: { ip: '10.0.0.7', weight: 0.5 } },
+      { service: 'a', data: { port: '80', weight: '0' } },
+    ])
+      expect(misplacedAddress(contact), JSON.stringify(contact)).to.equal(undefined);
+  });
+
+  it('causes a warning for another contact only when it is resolved', () =>
+    withAgents(1, options, async ([{ node, cluster }]) => {
+      await node.register({ name: 'orders', data: { uri: 'http://10.0.0.7' } });
+      expect(codesAt(node)).to.deep.equal([]);
+      const warnings = await warningsDuring(() => resolver(cluster).endpoints('orders'));
+      expect(warnings.map(({ code }) => code)).to.deep.equal([CODE]);
     }));
 });

@@ -35,9 +35,16 @@ export function idOfName(name: string): ContactId | undefined {
   }
 }
 
-/** Whether the id is probably a name passed without `idOf`. Short names such as `mail` are valid base64. */
+/** A random id of 24 bytes has one of these forms about once in 10^8 times. Those of 20 or 32 bytes end in `=`. */
+const NAME_FORMS = [
+  /^[A-Za-z][a-z0-9]{3,15}$/, // mail, web1
+  /^\/?[a-z][a-z0-9]*\/[a-z0-9/]*$/, // cart/ada, v1/user/1f3a
+  /^[A-Za-z][a-z]+(?:(?:\/?[A-Z]|\/)[a-z]+){0,3}\/?[A-Z]{0,3}\d*$/, // chatRoom, usersAPI, Room/123
+];
+
+/** Whether the id is probably a name passed without `idOf`. Names such as `mail` and `cart/ada` are valid base64. */
 export function looksLikeName(id: ContactId): boolean {
-  return /^[A-Za-z][a-z0-9]{3,15}$/.test(id) && nameOf(id) === undefined;
+  return NAME_FORMS.some((form) => form.test(id)) && nameOf(id) === undefined;
 }
 
 /** The name that the caller probably meant by this id. */

@@ -1,6 +1,7 @@
 // `disgover deregister`: withdraws an entity, whichever agent hosts it.
 
 import type { Command } from 'commander';
+import { bytesOfContactId } from '../../base/id/contact-id.js';
 import type { ContactId } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
@@ -23,7 +24,8 @@ export function define(command: Command, context: Context): void {
   addAgentFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
     const target = targetOf(id, name);
     await askOnlyAgent(flags, context, async (agent, call) => {
-      if (!(await agent.deregister(target, call)))
+      // As bytes, the id causes no warning of the client. This command explains a miss itself.
+      if (!(await agent.deregister(bytesOfContactId(target), call)))
         throw notFound(target, await missAtAgent(agent, target, call));
     });
     context.output.result({ id: target }, () => [`withdrawn ${idText(target)}`]);

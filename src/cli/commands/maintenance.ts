@@ -2,7 +2,7 @@
 
 import { Argument, type Command } from 'commander';
 import { DisgoverError, quote, Refusal } from '../../base/errors.js';
-import { checkContactId } from '../../base/id/contact-id.js';
+import { bytesOfContactId, checkContactId } from '../../base/id/contact-id.js';
 import { nameMeantBy } from '../../base/id/name.js';
 import type { Contact, ContactId } from '../../client/index.js';
 import type { Context } from '../context.js';
@@ -55,8 +55,11 @@ export function define(command: Command, context: Context): void {
           await (isOn ? agent.startAgentMaintenance({ ...call, reason }) : agent.endAgentMaintenance(call));
           return print({}, ['the agent']);
         }
+        // As bytes, the id causes no warning of the client. It may also be the name of a service.
         const set = (target: ContactId) =>
-          isOn ? agent.startMaintenance(target, { ...call, reason }) : agent.endMaintenance(target, call);
+          isOn
+            ? agent.startMaintenance(bytesOfContactId(target), { ...call, reason })
+            : agent.endMaintenance(bytesOfContactId(target), call);
         const entity = name ?? checkContactId(id);
         if (!(entity instanceof Refusal) && (await set(entity)))
           return print({ id: entity }, [idText(entity)]);

@@ -2,6 +2,7 @@
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
+import { warnOfUnknownOptions } from '../../base/process-warnings.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
@@ -24,8 +25,10 @@ const POLL_MS = 100;
 export async function copyLog(
   from: ControlBackend,
   to: ControlBackend,
-  { runtime = new SystemRuntime() }: { readonly runtime?: Runtime } = {},
+  options: { readonly runtime?: Runtime } = {},
 ): Promise<number> {
+  warnOfUnknownOptions('copyLog', options, ['runtime']);
+  const { runtime = new SystemRuntime() } = options;
   const giveUpAt = runtime.now() + LED_MS;
   let replica = await read(from);
   while (replica.leader !== undefined && runtime.now() < giveUpAt) {

@@ -1,5 +1,6 @@
 // Runs a scenario: forms the network, plays the workload and the faults, and summarises the result.
 
+import { warnOfUnknownOptions } from '../../base/process-warnings.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { MAX_RUN_MS } from '../check.js';
@@ -45,8 +46,10 @@ const SETTLED_MS = 10_000;
  */
 export async function runScenario(
   scenario: Scenario,
-  { onProgress = () => {}, signal }: RunScenarioOptions = {},
+  options: RunScenarioOptions = {},
 ): Promise<ScenarioResult> {
+  warnOfUnknownOptions('runScenario', options, ['onProgress', 'signal']);
+  const { onProgress = () => {}, signal } = options;
   const resolved = resolveScenario(scenario);
   signal?.throwIfAborted();
   const runtime = new VirtualRuntime({ seed: resolved.seed });

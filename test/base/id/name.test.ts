@@ -1,7 +1,8 @@
+import { createHash } from 'node:crypto';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { nameOf } from '../../../src/base/id/name.js';
-import { contactIdOfBytes, idOf } from '../../../src/index.js';
+import { looksLikeName, nameOf } from '../../../src/base/id/name.js';
+import { contactIdOfBytes, idOf, parseContactId } from '../../../src/index.js';
 import { contactId } from '../../support/arbitraries.js';
 import { character } from '../../support/characters.js';
 
@@ -39,5 +40,31 @@ describe('nameOf', () => {
       }),
       { numRuns: 1_000 },
     );
+  });
+});
+
+describe('looksLikeName', () => {
+  it('holds for words, paths and camel case that are valid base64', () => {
+    for (const name of [
+      'mail',
+      'cart/ada',
+      'user/123',
+      'chatRoom',
+      'usersAPI',
+      'v1/user/1f3a',
+      'notificationServices',
+    ])
+      expect(looksLikeName(parseContactId(name)), name).to.equal(true);
+  });
+
+  it('holds for no random id, hexadecimal digest or result of idOf', () => {
+    const ids = Array.from({ length: 5_000 }, (_, i) => createHash('sha256').update(`${i}`).digest()).flatMap(
+      (bytes, i) => [
+        ...[16, 20, 24, 32].map((length) => contactIdOfBytes(bytes.subarray(0, length))),
+        parseContactId(bytes.toString('hex', 0, 16)),
+        idOf(i.toString(36)),
+      ],
+    );
+    expect(ids.filter(looksLikeName)).to.deep.equal([]);
   });
 });
