@@ -19,6 +19,7 @@ import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
 import { isTlsError, tlsRefusal } from '../sockets/tls-errors.js';
 import { Turn } from '../sockets/turn.js';
 import { codeOfWsError, NORMAL, statusOfReason } from './closing.js';
+import { ensureMasking } from './masking.js';
 
 /** The options of the `ws` package, for both sides. */
 export const webSocketOptions = {
@@ -76,6 +77,7 @@ export class WsLink extends MessageLink {
     this.#socket = socket;
     this.#isDirect = isDirect;
     this.#host = remoteHostOf(socket);
+    ensureMasking(webSocket);
     // Incoming bytes stay in the kernel until the link is opened.
     webSocket.pause();
     webSocket.on('message', (data, isBinary) => {
