@@ -433,6 +433,13 @@ describe('the package', function () {
     });
   });
 
+  it('is the only package that the Jest settings of the manual transform, with npm and pnpm', () => {
+    const ignored = new RegExp(JSON.parse(sample('jest-config')).transformIgnorePatterns.join('|'));
+    for (const name of ['disgover', 'ws'])
+      for (const place of [name, `.pnpm/${name}@1.0.0/node_modules/${name}`])
+        expect(ignored.test(`/app/node_modules/${place}/index.js`), place).to.equal(name !== 'disgover');
+  });
+
   it('works in Jest 28, which does not read `imports`', async () => {
     const project = join(folder, 'older-jest');
     await install(tarball, project);
