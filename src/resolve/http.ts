@@ -5,7 +5,7 @@ import { runInThisContext } from 'node:vm';
 import { checkType } from '../base/call-options.js';
 import { DisgoverError, quote } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
-import { withOptions } from '../base/request-init.js';
+import { signalOf, withOptions } from '../base/request-init.js';
 import { abortable } from '../base/runtime/abort.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import { Attempts } from './attempts.js';
@@ -74,14 +74,14 @@ export async function fetchByName(
   const given = init?.dispatcher as unknown as { dispatch: Dispatch } | undefined;
   const send: Dispatch = (request, handler) =>
     (given ?? globalDispatcher(handler)).dispatch(request, handler);
-  const signal = init?.signal === undefined ? Object(input).signal : init.signal;
+  const signal = signalOf(init?.signal === undefined ? input : init);
   // `fetch` wraps our error. Under Jest it keeps only the text, because the error is of another realm.
   let cause: DisgoverError | undefined;
   const onFailed = (error: unknown) => {
     if (error instanceof DisgoverError) cause = error;
   };
   const written = typeof input === 'string' ? HOST_WITH_CAPITALS.exec(input)?.[1] : undefined;
-  const name = written && (await abortable(ifRegistered(pools, written), signal ?? undefined));
+  const name = written && (await abortable(ifRegistered(pools, written), signal));
   const options = { key: () => init?.key, signal, onFailed, name };
   const dispatcher = { dispatch: intercept(pools, send, options, true) };
   try {

@@ -14,6 +14,7 @@ import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
 import { PassThrough, Readable, Stream } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { setImmediate as turn } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
 import axios from 'axios';
 import { expect } from 'chai';
@@ -26,6 +27,7 @@ import { startBeside } from '../support/agents.js';
 import { pair, pem } from '../support/certificates.js';
 import { expectCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
+import { collectGarbage } from '../support/garbage.js';
 import { sample } from '../support/manual.js';
 import { linesOf } from '../support/programs.js';
 import { SteadyRuntime } from '../support/steady-runtime.js';
@@ -162,6 +164,28 @@ describe('the resolver', () => {
       await failureOf(names.fetch(asked));
       expect(asked.signal.aborted).to.equal(true);
       expect(await get('http://web/')).to.equal('a web/');
+    });
+
+    it('ends a body at the signal of a Request, even after a garbage collection', async () => {
+      let finish = () => {};
+      const server = createServer((_, response) => {
+        response.write('a');
+        finish = () => response.end();
+      });
+      await register('web', { port: await listen(server) });
+      for (const call of [
+        (signal: AbortSignal) => names.fetch(new Request('http://web/', { signal })),
+        (signal: AbortSignal) => names.fetch('http://web/', new Request('http://web/', { signal })),
+      ]) {
+        const caller = new AbortController();
+        const response = await call(caller.signal);
+        const body = response.text().catch(({ name }) => name);
+        await turn();
+        collectGarbage();
+        caller.abort();
+        finish();
+        expect(await body).to.equal('AbortError');
+      }
     });
 
     it('keeps a key at its instance when that closes a kept connection', async () => {

@@ -6,7 +6,7 @@ import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { microtask } from '../../base/microtask.js';
 import { badValue } from '../../base/option-checks.js';
-import { withOptions } from '../../base/request-init.js';
+import { signalOf, withOptions } from '../../base/request-init.js';
 import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
 import { type Activations, causeOf } from '../activations.js';
 import { type Deactivations, isCalledFromDeactivate } from '../deactivations.js';
@@ -41,7 +41,7 @@ export async function fetchActor(
   if (typeof path !== 'string' || !path.startsWith('/'))
     throw badValue('actors: a path', 'a string that begins with "/"', path);
   const isFromDeactivate = isCalledFromDeactivate();
-  const signal = init?.signal ?? undefined;
+  const signal = signalOf(init);
   const request = new Request(new URL(settings.url).origin + path, withOptions(init ?? {}, { signal: null }));
   const upload =
     request.body && Symbol.asyncIterator in Object(init?.body) ? uploadOf(request.body) : undefined;

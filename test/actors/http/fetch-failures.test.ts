@@ -1,9 +1,8 @@
 // @slow
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { actors } from '../../../src/actors/index.js';
 import { ActorHosts, firstSegmentOf } from '../../support/actor-hosts.js';
+import { collectGarbage } from '../../support/garbage.js';
 
 describe('`fetch` of an actor rejects', () => {
   let hosts: ActorHosts;
@@ -24,10 +23,21 @@ describe('`fetch` of an actor rejects', () => {
       expect([code, message.includes('attach')]).to.deep.equal(['ERR_BAD_OPTION', true]);
   });
 
+  it('at the signal of a Request, even after a garbage collection', async () => {
+    const { rooms, url } = await hosts.start();
+    const caller = new AbortController();
+    hosts.handle = async (_, response) => {
+      collectGarbage();
+      caller.abort();
+      response.end();
+    };
+    const call = () => rooms.fetch('a', '/a', new Request(url, { signal: caller.signal }));
+    expect(await call().catch(({ name }) => name)).to.equal('AbortError');
+  });
+
   it('at the timeout of an upload, even after a garbage collection', async () => {
-    setFlagsFromString('--expose-gc');
     const { rooms } = await hosts.start();
-    hosts.handle = async () => runInNewContext('gc')();
+    hosts.handle = async () => collectGarbage();
     const upload = (): RequestInit => ({
       method: 'POST',
       body: new Blob(['hello']).stream(),
