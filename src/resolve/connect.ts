@@ -79,5 +79,6 @@ function openAt(
   const socket = tls
     ? connectTls({ servername: name, ...(tls !== true && tls), host, port })
     : connectTcp({ host, port });
-  return connected(socket, { host, port }, { runtime, timeoutMs, signal });
+  const keepAliveMs = Object(tls).keepAliveInitialDelay;
+  return connected(socket, { host, port }, { runtime, timeoutMs, signal, keepAliveMs });
 }

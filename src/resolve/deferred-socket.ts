@@ -21,7 +21,7 @@ type Write = { readonly chunk: Buffer | string; readonly encoding: BufferEncodin
 type Open = (signal: AbortSignal) => Promise<Socket>;
 
 const CONNECT_EVENTS: readonly unknown[] = ['connect', 'ready', 'secureConnect'];
-const SHARED_PROPERTIES = ['_handle', 'bytesRead', 'bytesWritten'];
+const SHARED_PROPERTIES = ['bytesRead', 'bytesWritten'];
 
 export class DeferredSocket extends Socket {
   override connecting = true;
@@ -38,6 +38,7 @@ export class DeferredSocket extends Socket {
   /** The write or the end that waits for the connection. The stream queues any later ones. */
   #waiting: { run(socket: Socket): void; readonly done: Done } | undefined;
   #hasStarted = false;
+  #isBelowTls = false;
 
   /** `signal` ends the attempts, and has no effect once the socket is connected. */
   constructor(open: Open, runtime: Runtime, signal: AbortSignal | undefined) {
@@ -156,18 +157,23 @@ export class DeferredSocket extends Socket {
     this.connecting = false;
     for (const key of SHARED_PROPERTIES)
       Object.defineProperty(this, key, { get: () => Reflect.get(socket, key) });
+    Object.defineProperty(this, '_handle', {
+      get: () => Reflect.get(socket, '_handle'),
+      set: (handle) => this.#yieldToTls(socket, handle),
+    });
     // Traffic of a TLS socket restarts the timers of `setTimeout` along this chain.
     Reflect.set(this, '_parent', socket);
     this.#timer?.cancel();
     for (const apply of this.#settings.values()) apply(socket);
     // This stream ends the writing side, after its reader has had all data.
     socket.allowHalfOpen = true;
-    socket.on('error', (error) => this.destroy(error));
+    socket.on('error', (error) => this.#isBelowTls || this.destroy(error));
     socket.on('timeout', () => this.emit('timeout'));
     socket.on('data', (chunk) => {
       if (!this.push(chunk)) socket.pause();
     });
     socket.on('end', () => {
+      if (this.#isBelowTls) return;
       this.push(null);
       // Like a `net.Socket`, it closes even if nobody reads.
       this.read(0);
@@ -177,5 +183,13 @@ export class DeferredSocket extends Socket {
     this.emit('connect');
     this.emit('ready');
     if ('encrypted' in socket) this.emit('secureConnect');
+  }
+
+  /** Bun replaces the handle when TLS starts, and would report the end or an error at both sockets. */
+  #yieldToTls(socket: Socket, handle: unknown): void {
+    Reflect.set(socket, '_handle', handle);
+    this.#isBelowTls = true;
+    socket.allowHalfOpen = false;
+    socket.once('close', () => this.destroy());
   }
 }

@@ -40,6 +40,7 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
   const secure = poolOf(true, direct);
   const usual = isSecure ? secure : poolOf(false, direct);
   const agent = proxyEnv === undefined ? usual : poolOf(isSecure, ofNode);
+  const keepAliveMs: number = Reflect.get(usual, 'keepAliveMsecs');
 
   async function send(request: Request, given: RequestOptions, attempts: Attempts): Promise<void> {
     const signal = signalOfDestroy(request);
@@ -54,7 +55,7 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
       const address = { host: endpoint.host, port: endpoint.port ?? Number(given.port) };
       const socket = await socketFrom(wantsTls(endpoint) ? secure : usual, request, { ...named, ...address });
       if (socket.connecting) {
-        await connected(socket, address, { runtime, timeoutMs, signal }).finally(
+        await connected(socket, address, { runtime, timeoutMs, signal, keepAliveMs }).finally(
           onAbort(signal, onNoResponse),
         );
         allowFirstRequest(socket);

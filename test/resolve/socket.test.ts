@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { get } from 'node:https';
 import { type AddressInfo, createServer, type Server, Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -123,6 +124,25 @@ describe('names.socket', () => {
     expect(await text(secure.end())).to.equal('a');
   });
 
+  it('turns on TCP keep-alive, as do names.connect and the HTTP agents', async () => {
+    await serve(
+      createTlsServer(pair('server'), (socket) => socket.end('HTTP/1.1 204 No Content\r\n\r\n').resume()),
+    );
+    const setKeepAlive = sinon.spy(Socket.prototype, 'setKeepAlive');
+    try {
+      await text(names.socket('db', { tls }));
+      (await names.connect('db')).destroy();
+      const agent = names.httpsAgent({ ...tls, keepAlive: false, keepAliveMsecs: 7_000 });
+      await once(
+        get('https://db/', { agent }, (response) => response.resume()),
+        'close',
+      );
+      expect(setKeepAlive.args).to.deep.equal([25_000, 25_000, 7_000].map((ms) => [true, ms]));
+    } finally {
+      setKeepAlive.restore();
+    }
+  });
+
   it('prefers the option port to the usual port of a database', async () => {
     const port = await serve(createServer((socket) => socket.end('here')));
     await cluster.services.register('cache', { data: { url: 'redis://127.0.0.1' } });
@@ -186,6 +206,18 @@ describe('DeferredSocket', () => {
     attempts[0]?.succeed(real);
     await once(socket, 'connect');
     expect(spies.map(({ args }) => args)).to.deep.equal([[[true]], [[true, 5_000]], [[]], []]);
+  });
+
+  it('lets TLS replace its handle, as on Bun, and then emits only close', async () => {
+    const { socket, attempts, real } = deferred();
+    socket.connect();
+    attempts[0]?.succeed(real);
+    await once(socket, 'connect');
+    const _handle = { close: setImmediate };
+    Object.assign(socket, { _handle });
+    expect(real).to.include({ _handle });
+    real.destroy(new Error('reset'));
+    expect(await once(socket, 'close')).to.deep.equal([false]);
   });
 
   it('emits timeout while it connects, and when the connection is idle', async () => {
