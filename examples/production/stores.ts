@@ -1,5 +1,7 @@
 // The databases behind state.ts. A driver is loaded only if it is used, so install either `pg` or `ioredis`.
 
+import { randomUUID } from 'node:crypto';
+import type { QueryResult } from 'pg';
 import type { Store } from './state.js';
 
 export interface StoreOptions {
@@ -9,7 +11,7 @@ export interface StoreOptions {
   onError(error: Error): void;
 }
 
-/** Rejects if the database cannot be reached, so that a deploy with a wrong URL stops at its first host. */
+/** Rejects unless it can write to the URL's database, so that a deploy with a wrong URL stops at its first host. */
 export async function openStore(url: string | undefined, options: StoreOptions): Promise<Store> {
   if (!url) return NO_DATABASE;
   if (/^postgres(ql)?:\/\//.test(url)) return openPostgres(url, options);
@@ -25,21 +27,10 @@ const NO_DATABASE: Store = {
   close: async () => {},
 };
 
-const SQL = {
-  // Hosts that start together would collide without the lock. If the table exists, no right to create one is needed.
-  create: `DO $$ BEGIN IF to_regclass('actor_state') IS NULL THEN
-    PERFORM pg_advisory_xact_lock(hashtext('actor_state'));
-    CREATE TABLE IF NOT EXISTS actor_state (key text PRIMARY KEY, token text NOT NULL, value json);
-  END IF; END $$`,
-  take: `INSERT INTO actor_state (key, token) VALUES ($1, $2)
-    ON CONFLICT (key) DO UPDATE SET token = $2 RETURNING value::text`,
-  hasToken: 'SELECT FROM actor_state WHERE key = $1 AND token = $2',
-  write: 'UPDATE actor_state SET token = $3, value = $4 WHERE key = $1 AND token = $2',
-};
+const QUERY_CANCELED = '57014';
 
 async function openPostgres(url: string, { timeoutMs, onError }: StoreOptions): Promise<Store> {
-  const { Pool } = await import('pg');
-  // `pool.query` discards its connection after any error, so none to a dead machine stays in the pool.
+  const { Pool, escapeLiteral } = await import('pg');
   const pool = new Pool({
     connectionString: url,
     connectionTimeoutMillis: timeoutMs,
@@ -47,25 +38,79 @@ async function openPostgres(url: string, { timeoutMs, onError }: StoreOptions): 
   });
   // pg attaches its whole client to the error, which does not belong in a log.
   pool.on('error', ({ message }) => onError(new Error(message)));
-  await pool.query(SQL.create);
+  pool.on('connect', (client) => client.on('error', () => {})); // the running query rejects with the same error
+
+  // The server must give up first: a session that waits for a lock does not notice that its client has left.
+  // PgBouncer keeps no settings for a client, so each transaction sets the timeout again.
+  const setTimeoutAtServer = `SET LOCAL statement_timeout = ${Math.ceil(timeoutMs * 0.8)}`;
+
+  /**
+   * Runs a whole transaction in one message, so a host that is paused or cut off never holds a lock. Such a message
+   * cannot have parameters, so this tag escapes the values. Resolves to the result of the last statement.
+   */
+  async function sql(parts: TemplateStringsArray, ...values: string[]): Promise<QueryResult> {
+    const statements = String.raw({ raw: parts }, ...values.map(escapeLiteral));
+    const client = await pool.connect();
+    try {
+      const results = await client.query(`${setTimeoutAtServer}; ${statements}`);
+      client.release();
+      return [results].flat().at(-1) as QueryResult;
+    } catch (error) {
+      // Any other error discards the connection, which may lead to a dead machine or a demoted primary.
+      client.release((error as { code?: string }).code !== QUERY_CANCELED);
+      throw error;
+    }
+  }
+
+  try {
+    // Hosts that start together would collide without the lock. If the table exists, no right to create one is needed.
+    await sql`DO $$ BEGIN IF to_regclass('actor_state') IS NULL THEN
+      PERFORM pg_advisory_xact_lock(hashtext('actor_state'));
+      CREATE TABLE IF NOT EXISTS actor_state (key text PRIMARY KEY, token text NOT NULL, value json);
+    END IF; END $$`;
+    // A trial write, which a replica refuses, and which needs every privilege that the store uses.
+    await sql`BEGIN;
+      INSERT INTO actor_state (key, token) VALUES (${randomUUID()}, '')
+        ON CONFLICT (key) DO UPDATE SET token = '', value = NULL RETURNING token, value;
+      ROLLBACK`;
+  } catch (error) {
+    await pool.end();
+    throw unusable(error);
+  }
   return {
-    take: async (key, token) => (await pool.query(SQL.take, [key, token])).rows[0].value,
-    hasToken: async (key, token) => (await pool.query(SQL.hasToken, [key, token])).rowCount === 1,
-    write: async (key, token, next) =>
-      (await pool.query(SQL.write, [key, token, next.token, next.json])).rowCount === 1,
+    async take(key, token) {
+      const { rows } = await sql`INSERT INTO actor_state (key, token) VALUES (${key}, ${token})
+        ON CONFLICT (key) DO UPDATE SET token = ${token} RETURNING value::text`;
+      return rows[0].value;
+    },
+    async hasToken(key, token) {
+      const { rowCount } = await sql`SELECT FROM actor_state WHERE key = ${key} AND token = ${token}`;
+      return rowCount === 1;
+    },
+    async write(key, token, next) {
+      const { rowCount } = await sql`UPDATE actor_state SET token = ${next.token}, value = ${next.json}
+        WHERE key = ${key} AND token = ${token}`;
+      return rowCount === 1;
+    },
     close: () => pool.end(),
   };
 }
 
 const LUA = {
+  // The field is not one of a state. It stays if the user may not delete it.
+  tryWrite: `redis.call('HSET', KEYS[1], 'trial', '')
+    redis.pcall('HDEL', KEYS[1], 'trial')
+    redis.call('HGET', KEYS[1], 'trial')`,
   take: `redis.call('HSET', KEYS[1], 'token', ARGV[1])
     return redis.call('HGET', KEYS[1], 'value')`,
+  token: `return redis.call('HGET', KEYS[1], 'token')`,
   write: `if redis.call('HGET', KEYS[1], 'token') ~= ARGV[1] then return 0 end
     redis.call('HSET', KEYS[1], 'token', ARGV[2], 'value', ARGV[3])
     return 1`,
 };
 
 async function openRedis(url: string, { timeoutMs, onError }: StoreOptions): Promise<Store> {
+  const database = databaseNumberOf(url);
   const { Redis } = await import('ioredis');
   const redis = new Redis(url, {
     keyPrefix: 'actor_state:',
@@ -85,11 +130,43 @@ async function openRedis(url: string, { timeoutMs, onError }: StoreOptions): Pro
     redis.disconnect();
     throw new Error('cannot connect to the Redis server of DATABASE_URL', { cause });
   });
+
+  // If its own SELECT fails, at the start or after a reconnect, ioredis goes on in database 0, which may be another
+  // group's. So each script selects the database itself, and fails if it cannot.
+  const select = database === 0 ? '' : `redis.call('SELECT', ${database})\n`;
+  const run = (script: string, key: string, ...values: string[]) =>
+    redis.eval(select + script, 1, key, ...values);
+
+  try {
+    // A replica can be set to accept writes, and loses them later. Not every user may call INFO.
+    const replication = await redis.info('replication').catch(() => '');
+    if (replication.includes('role:slave')) throw new Error('the server is a replica');
+    await run(LUA.tryWrite, '');
+  } catch (error) {
+    redis.disconnect();
+    throw unusable(error);
+  }
   return {
-    take: (key, token) => redis.eval(LUA.take, 1, key, token) as Promise<string | null>,
-    hasToken: async (key, token) => (await redis.hget(key, 'token')) === token,
-    write: async (key, token, next) =>
-      (await redis.eval(LUA.write, 1, key, token, next.token, next.json)) === 1,
+    take: (key, token) => run(LUA.take, key, token) as Promise<string | null>,
+    hasToken: async (key, token) => (await run(LUA.token, key)) === token,
+    write: async (key, token, next) => (await run(LUA.write, key, token, next.token, next.json)) === 1,
     close: async () => redis.disconnect(),
   };
+}
+
+function databaseNumberOf(url: string): number {
+  // The error of `new URL` would contain the password.
+  if (!URL.canParse(url)) throw new Error('DATABASE_URL is not a valid URL');
+  const { pathname, searchParams } = new URL(url);
+  const number = pathname.slice(1) || searchParams.get('db') || '0';
+  if (/^\d+\/?$/.test(number)) return Number.parseInt(number, 10);
+  throw new Error('the database in DATABASE_URL must be a number, as in redis://10.0.0.9/1');
+}
+
+/** Keeps only the code and the message, because a driver may attach the password to its error. */
+function unusable(error: unknown): Error {
+  const { code, message } = error as NodeJS.ErrnoException;
+  return Object.assign(new Error(`cannot write to the database of DATABASE_URL: ${message || code}`), {
+    code,
+  });
 }

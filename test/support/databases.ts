@@ -121,6 +121,28 @@ export const databases = {
   },
 } satisfies Record<string, Database>;
 
+/** PgBouncer in transaction mode, in front of a PostgreSQL server. */
+export const pgBouncerFor = (server: DatabaseServer): Database => ({
+  ...databases.pg,
+  program: 'pgbouncer',
+  ready: /process up/,
+  crashSignal: 'SIGKILL',
+  async prepare(folder, port) {
+    const lines = [
+      '[databases]',
+      `postgres = host=127.0.0.1 port=${server.port} user=app`,
+      '[pgbouncer]',
+      'listen_addr = 127.0.0.1',
+      `listen_port = ${port}`,
+      'unix_socket_dir =',
+      'auth_type = any',
+      'pool_mode = transaction',
+    ];
+    writeOwned(join(folder, 'pgbouncer.ini'), lines.join('\n'));
+    return ['pgbouncer', 'pgbouncer.ini'];
+  },
+});
+
 /** With TLS, the server has the certificate `server` of test/fixtures/tls. */
 export async function startDatabase(database: Database, hasTls = false): Promise<DatabaseServer> {
   const port = await freePort();

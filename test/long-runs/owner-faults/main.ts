@@ -8,12 +8,19 @@ import { gate } from '../../support/runs/figures.js';
 import { record } from '../../support/runs/results.js';
 import { blocked } from './blocked.js';
 import type { Parameters } from './flags.js';
+import { locked } from './locked.js';
 import { owners } from './owners.js';
 import { writes } from './writes.js';
 
 export { flags } from './flags.js';
 
-const parts = { owners, postgres: writes.bind(null, 'pg'), redis: writes.bind(null, 'ioredis'), blocked };
+const parts = {
+  owners,
+  postgres: writes.bind(null, 'pg'),
+  redis: writes.bind(null, 'ioredis'),
+  blocked,
+  locked,
+};
 
 export async function run(given: Parameters): Promise<void> {
   if (!enterNamespace()) return;
