@@ -5,6 +5,7 @@ import { mkdir, mkdtemp, open, rename, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { reasonOf } from '../../io/files/read-file.js';
+import { syncFile } from '../../io/files/sync-file.js';
 import { syncFolder } from '../../io/files/sync-folder.js';
 import { copyDatabase, copyPrivately } from './copy-database.js';
 
@@ -32,7 +33,7 @@ export async function writeBackup(
       await mkdir(dirname(copy), { recursive: true, mode: 0o700 });
       await (isDatabase ? copyDatabase(original, copy, { signal }) : copyPrivately(original, copy));
       const file = await open(copy, 'r+');
-      await file.sync().finally(() => file.close());
+      await syncFile(file).finally(() => file.close());
       for (let at = dirname(copy); at.startsWith(partial); at = dirname(at)) await syncFolder(at);
     }
     signal?.throwIfAborted();

@@ -2,12 +2,13 @@
 // disk. The flush does not block the event loop: SQLite's own flush (`synchronous = FULL`) would block it for
 // 4 ms each time (bench: `agent --what writes`).
 
-import { type FileHandle, open, realpath } from 'node:fs/promises';
+import { open, realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Database } from 'libsql';
 import type { Logger } from '../../base/contracts/logger.js';
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { DisgoverError, type FaultCode } from '../../base/errors.js';
+import { asLogFile, type LogFile } from '../../io/files/sync-file.js';
 import { syncFolder } from '../../io/files/sync-folder.js';
 import { transact } from './schema.js';
 
@@ -29,8 +30,6 @@ const reasons: Readonly<Record<string, string>> = {
 const WARN_MS = 60_000;
 /** Time between two tries of a disk that has failed. */
 const RETRY_MS = 1_000;
-
-type LogFile = Pick<FileHandle, 'datasync' | 'close'>;
 
 export class GroupCommit {
   onFailed = () => {};
@@ -64,7 +63,7 @@ export class GroupCommit {
   static async on(database: Database, path: string, runtime: Runtime, logger: Logger): Promise<GroupCommit> {
     // SQLite keeps the log beside the target of a symbolic link.
     const target = await realpath(path);
-    const log = await open(`${target}-wal`, 'r+');
+    const log = asLogFile(await open(`${target}-wal`, 'r+'));
     await syncFolder(dirname(target));
     return new GroupCommit(database, runtime, logger, log);
   }

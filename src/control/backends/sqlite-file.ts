@@ -8,9 +8,10 @@
 // (https://sqlite.org/wal.html#walresetbug). So automatic checkpoints are off, and ours hold the write lock.
 
 import { realpathSync, statSync, writeFileSync } from 'node:fs';
-import { type FileHandle, open } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import type Sqlite from 'libsql';
 import { DisgoverError, quote } from '../../base/errors.js';
+import { asLogFile, type LogFile } from '../../io/files/sync-file.js';
 import { loadSqlite } from './load-sqlite.js';
 
 /** A longer write-ahead log gets a checkpoint. Half of the size at which SQLite would start one by itself. */
@@ -22,7 +23,7 @@ interface OnDisk {
   /** Without symbolic links. SQLite keeps the write-ahead log beside this path. */
   readonly path: string;
   readonly inode: bigint;
-  readonly log: FileHandle;
+  readonly log: LogFile;
 }
 
 export class SqliteFile {
@@ -111,7 +112,7 @@ export class SqliteFile {
     database.exec('pragma file.user_version');
     const path = realpathSync(given);
     const inode = statSync(path, { bigint: true }).ino;
-    this.#disk = { path, inode, log: await open(`${path}-wal`, 'r+') };
+    this.#disk = { path, inode, log: asLogFile(await open(`${path}-wal`, 'r+')) };
   }
 }
 
