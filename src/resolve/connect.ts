@@ -5,6 +5,7 @@ import { connect as connectTls } from 'node:tls';
 import { checkDuration, checkSignal } from '../base/call-options.js';
 import { DisgoverError, quote } from '../base/errors.js';
 import { checkInteger } from '../base/option-checks.js';
+import { withTrustAnchors } from '../io/sockets/trust-anchors.js';
 import { Attempts } from './attempts.js';
 import { connected } from './connected.js';
 import { DeferredSocket } from './deferred-socket.js';
@@ -77,7 +78,7 @@ function openAt(
   if (port === undefined)
     throw new DisgoverError('NO_ENDPOINT', `${quote(name)} has no port; pass the option "port"`);
   const socket = tls
-    ? connectTls({ servername: name, ...(tls !== true && tls), host, port })
+    ? connectTls({ servername: name, ...(tls !== true && withTrustAnchors(tls)), host, port })
     : connectTcp({ host, port });
   const keepAliveMs = Object(tls).keepAliveInitialDelay;
   return connected(socket, { host, port }, { runtime, timeoutMs, signal, keepAliveMs });

@@ -12,6 +12,7 @@ import type { Socket } from 'node:net';
 import { checkDuration, checkType } from '../base/call-options.js';
 import { onAbort } from '../base/runtime/abort.js';
 import { allowFirstRequest } from '../io/sockets/first-request.js';
+import { withTrustAnchors } from '../io/sockets/trust-anchors.js';
 import { Attempts, isTimeout } from './attempts.js';
 import { connected } from './connected.js';
 import { type Endpoint, pathAt, wantsTls } from './endpoint.js';
@@ -96,6 +97,9 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
 
 function poolOf(isSecure: boolean, options: object): Agent {
   const pool = new (isSecure ? HttpsAgent : Agent)({ ...DEFAULTS, ...options });
+  const open = pool.createConnection.bind(pool);
+  // Here, because `ca` may come from the agent or from a request.
+  if (isSecure) pool.createConnection = (merged, onSocket) => open(withTrustAnchors(merged), onSocket);
   return pool.on('free', () => makeRoom(pool));
 }
 

@@ -1,10 +1,8 @@
 // Validates keys and certificates, so that a mistake is reported at startup and not at the first connection.
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { certificateBlock, msUntil } from '../../src/io/sockets/trust-anchors.js';
 import { type DisgoverError, pemOf, quote, typeName } from '../../src/plugin.js';
 import { OptionError, refuseOption } from './option-checks.js';
-
-const certificateBlock =
-  /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[\s\S]*?-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g;
 
 /**
  * Copies one or several PEMs into a list, so that later changes to the option have no effect.
@@ -73,9 +71,6 @@ export function checkPairs(
   if (keys.length > leaves.length) throw mismatch(`${option}.key`, 'more keys than certificates');
 }
 
-// biome-ignore lint/style/noRestrictedGlobals: TLS itself compares certificates with this clock.
-export const msUntil = (time: string): number => Date.parse(time) - Date.now();
-
 /** @throws DisgoverError `ERR_TLS_EXPIRED`. */
 export function checkValidity(option: string, certificate: X509Certificate): void {
   const { validFrom, validTo } = certificate;
@@ -98,27 +93,4 @@ export function mismatch(option: string, why: string, cause?: unknown): Disgover
 
 function nameOf({ subject, subjectAltName }: X509Certificate): string {
   return `certificate of ${quote(subject?.replaceAll('\n', ', ') || subjectAltName || 'no name')}`;
-}
-
-/** OpenSSL's trust settings in DER, as from `openssl x509 -addtrust serverAuth -addtrust clientAuth`. */
-const TRUST = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex');
-
-/**
- * Makes each intermediate authority a trust anchor, as curl and Go do. OpenSSL would trust it only together with its
- * root, and Node's servers lack the option that changes this. @throws DisgoverError `ERR_TLS_KEY_MISMATCH`.
- */
-export function withTrustAnchors(option: string, authorities: readonly string[]): string[] {
-  const all = authorities.flatMap((pem) => readCertificates(option, pem));
-  const subjects = new Set(all.map(({ subject }) => subject));
-  const anchors = all
-    // OpenSSL does not check the dates of such an anchor.
-    .filter(({ ca, issuer, validTo }) => ca && !subjects.has(issuer) && msUntil(validTo) > 0)
-    .map(({ raw }) =>
-      Buffer.concat([raw, TRUST])
-        .toString('base64')
-        .replace(/.{1,64}/g, '$&\n'),
-    )
-    .map((lines) => `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`);
-  // Of two equal certificates, OpenSSL keeps the first.
-  return [...anchors, ...authorities];
 }

@@ -5,17 +5,10 @@ import {
   type SecureContextOptions,
   type TlsOptions as ServerOptions,
 } from 'node:tls';
+import { withTrustAnchors } from '../../src/io/sockets/trust-anchors.js';
 import { type CertificateEnd, checkHost, isLiteral, limits, typeName } from '../../src/plugin.js';
 import { endsOf } from './certificate-ends.js';
-import {
-  checkPairs,
-  checkValidity,
-  mismatch,
-  pems,
-  readCertificates,
-  readKey,
-  withTrustAnchors,
-} from './certificates.js';
+import { checkPairs, checkValidity, mismatch, pems, readCertificates, readKey } from './certificates.js';
 import { checkBoolean, checkFields, refuseOption } from './option-checks.js';
 import type { Trust } from './peer-trust.js';
 import type { TlsOptions } from './tls-options.js';
@@ -100,7 +93,9 @@ function checkIdentity(
 
 function checkAuthorities(option: string, { ca }: TlsOptions): SecureContextOptions {
   if (ca === undefined) return {};
-  return { ca: withTrustAnchors(`${option}.ca`, pems(`${option}.ca`, ca)) };
+  const authorities = pems(`${option}.ca`, ca);
+  for (const pem of authorities) readCertificates(`${option}.ca`, pem);
+  return withTrustAnchors({ ca: authorities });
 }
 
 /** OpenSSL may still refuse a short key or an unsupported algorithm. */

@@ -8,6 +8,7 @@ import { DisgoverError, detailOf, shown } from '../../base/errors.js';
 import { allowFirstRequest } from '../../io/sockets/first-request.js';
 import { guardedLookup } from '../../io/sockets/guarded-lookup.js';
 import { tlsMessageOf } from '../../io/sockets/tls-messages.js';
+import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 
 export interface Origin {
   readonly url: string;
@@ -63,7 +64,7 @@ export function connect(
     let socket: Socket;
     try {
       socket = isSecure
-        ? connectTls({ ...(isIP(host) === 0 && { servername: host }), ...tls, ...options })
+        ? connectTls({ ...(isIP(host) === 0 && { servername: host }), ...withTrustAnchors(tls), ...options })
         : connectTcp(options);
     } catch (error) {
       return onError(error as Error);

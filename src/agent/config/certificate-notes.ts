@@ -3,9 +3,10 @@
 
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { msUntil, pems, readCertificates } from '../../../transports/sockets/certificates.js';
+import { pems, readCertificates } from '../../../transports/sockets/certificates.js';
 import type { Pem, TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { quote } from '../../base/errors.js';
+import { msUntil } from '../../io/sockets/trust-anchors.js';
 import type { KeyName } from './keys.js';
 import { DEFAULT_LISTEN, type Listening } from './transports.js';
 

@@ -7,6 +7,7 @@ import { AgentClient } from '../../client/index.js';
 import { pemOf } from '../../io/files/pem.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import { readTokenFile, tokenLines } from '../../io/files/token-file.js';
+import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 import { fetchByHttp } from '../requests/fetch-by-http.js';
 import { flag, timeoutFlag, tokenFlag } from './flags.js';
 
@@ -51,8 +52,8 @@ async function tlsOfEnvironment(): Promise<object> {
     // A file without PEM is left for TLS to refuse.
     tls[name] = Buffer.from(pemOf(saved) || saved);
   }
-  // An intermediate authority needs no root.
-  return { ...tls, allowPartialTrustChain: true };
+  // The option also lets the agent's own certificate stand in for its authority.
+  return { ...withTrustAnchors(tls), allowPartialTrustChain: true };
 }
 
 /** Reads the first word of the file, so that the token file of an agent works as well. */

@@ -8,6 +8,7 @@ import { DisgoverError, quote, typeName } from '../../base/errors.js';
 import { decodeText } from '../../io/files/decode-text.js';
 import { pemOf } from '../../io/files/pem.js';
 import { reasonOf } from '../../io/files/read-file.js';
+import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 import type { EtcdOptions } from './etcd-options.js';
 
 export const CREDENTIALS = ['user', 'password', 'passwordFile', 'caFile', 'certFile', 'keyFile'] as const;
@@ -54,7 +55,7 @@ export class EtcdCredentials {
 
   secureContext(): SecureContext {
     const { caFile, certFile, keyFile } = this.#given;
-    const ca = caFile === undefined ? {} : { ca: certificatesIn(caFile) };
+    const ca = caFile === undefined ? {} : withTrustAnchors({ ca: certificatesIn(caFile) });
     if (certFile === undefined || keyFile === undefined) return createSecureContext(ca);
     const pair = { cert: certificatesIn(certFile), key: pemOf(read(keyFile)) || 'none' };
     try {

@@ -6,6 +6,7 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { asDisgoverError, DisgoverError, quoteThrown } from '../../base/errors.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { decodeText } from '../../io/files/decode-text.js';
+import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 import { mayUseProxy } from './agent.js';
 
 export interface HttpContext {
@@ -26,7 +27,7 @@ export function get(url: URL, options: HttpOptions, context: HttpContext): Promi
   signal.throwIfAborted();
   return new Promise((resolve, reject) => {
     const open = url.protocol === 'https:' ? overTls : overTcp;
-    const request = open(url, options);
+    const request = open(url, withTrustAnchors(options));
     // Rejects by itself, because a request without a socket emits nothing when it is destroyed.
     const end = (reason: unknown) => {
       timer.cancel();

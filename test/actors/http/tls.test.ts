@@ -66,6 +66,12 @@ describe('the option tls of actors', () => {
     expect(await post(front, '/a')).to.include({ status: 200 });
   });
 
+  it('trusts an intermediate authority without its root', async () => {
+    const owner = { server: createServer(pair('issued')), scheme: 'https' } as const;
+    const [, front] = await hosts.ownerAndFront(owner, { tls: { ca: pem('issuing-ca.crt') } });
+    expect(await post(front, '/a')).to.include({ status: 200 });
+  });
+
   it('presents its client certificate', async () => {
     expect(await post(await frontWith({ ca, ...pair('client') }), '/a')).to.include({ status: 200 });
   });
