@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { DisgoverError, quote } from '../../base/errors.js';
+import type { Abortable } from '../../base/runtime/abort.js';
 import type { AgentSettings } from '../http/agent.js';
 import type { HttpOptions } from '../http/request.js';
 import { credentialsOf } from './credentials.js';
@@ -11,7 +12,7 @@ import type { ResolvedKubernetesOptions } from './options.js';
 export interface Access extends AgentSettings {
   readonly server: URL;
   /** Called for each request, because tokens rotate. The result has an `agent` if a proxy is needed. */
-  credentials(): Promise<HttpOptions>;
+  credentials(signal?: Abortable): Promise<HttpOptions>;
 }
 
 /** Kubernetes mounts the service account here by default. */

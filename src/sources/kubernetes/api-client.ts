@@ -126,10 +126,10 @@ export class ApiClient {
 
   #credentials(): Promise<HttpOptions> {
     const { runtime, signal } = this.#context;
-    const why = `no credentials within ${CREDENTIALS_MS} ms: does the plugin of the kubeconfig wait for a login?`;
+    const why = `no credentials within ${CREDENTIALS_MS} ms: does the plugin of the kubeconfig wait for a login? Log in with kubectl first`;
     const reason = () => new DisgoverError('SOURCE_DENIED', why);
     return withTimeout({ timers: runtime, ms: CREDENTIALS_MS, signal, reason }, (scope) =>
-      abortable(this.#access.credentials(), scope),
+      abortable(this.#access.credentials(scope), scope),
     );
   }
 

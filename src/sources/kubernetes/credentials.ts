@@ -1,18 +1,22 @@
 // Turns the cluster and user of a kubeconfig into the options of a request. `@kubernetes/client-node` handles
-// certificates, proxies and plugins. This file adds what kubectl does and the package does not.
+// certificates and proxies. This file adds what kubectl does and the package does not.
 
 import { readFile } from 'node:fs/promises';
 import { DisgoverError, detailOf, quote } from '../../base/errors.js';
+import type { Abortable } from '../../base/runtime/abort.js';
 import { decodeText } from '../../io/files/decode-text.js';
 import { readSecretFile } from '../../io/files/read-secret-file.js';
 import type { HttpOptions } from '../http/request.js';
 import { clientPackage } from './client-package.js';
+import { CredentialPlugin } from './credential-plugin.js';
 import { type Fields, type Kubeconfig, listOf, MAX_CHARACTERS } from './kubeconfig.js';
 
 const PLUGIN_EXTENSION = 'client.authentication.k8s.io/exec';
 
 /** Returns the function to call for each request. Both throw DisgoverError `ERR_SOURCE_DENIED`. */
-export async function credentialsOf(kubeconfig: Kubeconfig): Promise<() => Promise<HttpOptions>> {
+export async function credentialsOf(
+  kubeconfig: Kubeconfig,
+): Promise<(signal?: Abortable) => Promise<HttpOptions>> {
   const { where, cluster, user } = kubeconfig;
   const denied = (cause: unknown) => {
     const message = String(cause instanceof Error ? cause.message : cause).trim();
@@ -20,49 +24,65 @@ export async function credentialsOf(kubeconfig: Kubeconfig): Promise<() => Promi
     return new DisgoverError('SOURCE_DENIED', `${where} gives no credentials: ${why}`, { cause });
   };
   const config = new (await clientPackage()).KubeConfig();
+  let plugin: CredentialPlugin | undefined;
   try {
-    config.loadFromString(JSON.stringify(await documentOf(kubeconfig)));
+    config.loadFromString(JSON.stringify(documentOf(kubeconfig)));
+    plugin = await pluginOf(kubeconfig);
   } catch (cause) {
     throw denied(cause);
   }
-  return async () => {
+  return async (signal) => {
     const options: HttpOptions = { headers: impersonationOf(user) };
     try {
       await config.applyToHTTPSOptions(options);
-      if (user.tokenFile)
-        options.headers = { ...options.headers, Authorization: `Bearer ${await tokenOf(user)}` };
+      const issued = await plugin?.credential(signal);
+      if (issued?.clientCertificateData) options.cert = issued.clientCertificateData;
+      if (issued?.clientKeyData) options.key = issued.clientKeyData;
+      const token = user.tokenFile ? await tokenOf(user) : issued?.token;
+      if (token) options.headers = { ...options.headers, Authorization: `Bearer ${token}` };
     } catch (cause) {
       throw denied(cause);
     }
     // The package creates an agent, and so a connection, per request. Only a proxy needs that agent.
     if (!cluster['proxy-url']) delete options.agent;
+    // The agent's copies would override the options of the request.
+    for (const name of ['ca', 'cert', 'key']) delete Object(options.agent).options?.[name];
     return options;
   };
 }
 
-/** A kubeconfig with one context, for the package. */
-async function documentOf({ cluster, user }: Kubeconfig): Promise<Fields> {
+/** A kubeconfig with one context and no plugin, for the package. */
+function documentOf({ cluster, user }: Kubeconfig): Fields {
   const name = 'disgover';
   // The package refuses `http://` without this field.
   const plain = cluster.server.startsWith('http:') && { 'insecure-skip-tls-verify': true };
-  const needsPlugin = user.exec && !user.token && !user.tokenFile;
-  const exec = needsPlugin ? await pluginOf(Object(user.exec), cluster) : undefined;
+  const noPlugin = execOf(user) && { exec: undefined, 'auth-provider': undefined };
   return {
     clusters: [{ name, cluster: { ...cluster, ...plain } }],
-    users: [{ name, user: { ...user, exec, as: undefined } }],
+    users: [{ name, user: { ...user, ...noPlugin, as: undefined } }],
     contexts: [{ name, context: { cluster: name, user: name } }],
     'current-context': name,
   };
 }
 
+/** The package also accepts a plugin in the settings of an `auth-provider`. */
+function execOf(user: Fields): Fields | undefined {
+  return user.exec ?? Object(user['auth-provider']).config?.exec;
+}
+
 /** Adds `KUBERNETES_EXEC_INFO`, from which a plugin learns the version to print, and that it cannot prompt. */
-async function pluginOf(exec: Fields, cluster: Fields): Promise<Fields> {
+async function pluginOf({ cluster, user }: Kubeconfig): Promise<CredentialPlugin | undefined> {
+  const exec = execOf(user);
+  if (!exec || user.token || user.tokenFile) return undefined;
   const spec = {
     interactive: false,
     ...(exec.provideClusterInfo === true && { cluster: await clusterInfoOf(cluster) }),
   };
   const value = JSON.stringify({ kind: 'ExecCredential', apiVersion: exec.apiVersion, spec });
-  return { ...exec, env: [...listOf(exec.env), { name: 'KUBERNETES_EXEC_INFO', value }] };
+  return new CredentialPlugin({
+    ...exec,
+    env: [...listOf(exec.env), { name: 'KUBERNETES_EXEC_INFO', value }],
+  });
 }
 
 async function clusterInfoOf({

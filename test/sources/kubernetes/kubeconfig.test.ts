@@ -1,11 +1,13 @@
 // @slow
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer as createProxy } from 'node:http';
 import { createServer, type Server } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { inspect, promisify } from 'node:util';
 import { expect } from 'chai';
 import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
@@ -15,6 +17,7 @@ import { resolveKubernetesOptions } from '../../../src/sources/kubernetes/option
 import { pair, pem } from '../../support/certificates.js';
 import { expectCode } from '../../support/expect-code.js';
 import { needs } from '../../support/needs.js';
+import { until } from '../../support/until.js';
 
 /** Contents by path. `KUBECONFIG` lists `a/config` and `b/config`. `ORIGIN` stands for the server's URL. */
 type Files = Record<string, string | object>;
@@ -34,6 +37,8 @@ const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: './plugin
 const plugin = (text: string) => `#!/bin/sh
 case $KUBERNETES_EXEC_INFO in *'${text}'*) ;; *) exit 1 ;; esac
 echo '${JSON.stringify({ apiVersion: exec.apiVersion, kind: 'ExecCredential', status: { token: 'right' } })}'`;
+
+const printing = (status: object) => `#!/bin/sh\nprintf %s '${JSON.stringify({ status })}'`;
 
 const rules: [rule: string, files: Files, otherHeaders?: object][] = [
   [
@@ -126,8 +131,8 @@ describe('a kubeconfig', () => {
     }
   }
 
-  async function sentHeaders(): Promise<unknown> {
-    const context = { runtime: new SystemRuntime(), signal: new AbortController().signal, timeoutMs: 60_000 };
+  async function sentHeaders(signal = new AbortController().signal): Promise<unknown> {
+    const context = { runtime: new SystemRuntime(), signal, timeoutMs: 60_000 };
     const client = new ApiClient(await accessTo(options, env, folder), context);
     return client.get('/headers').finally(() => client.close());
   }
@@ -154,6 +159,67 @@ describe('a kubeconfig', () => {
     for (const token of ['first', 'second']) {
       await write({ '.kube/token': token });
       expect((await access.credentials()).headers).to.deep.equal({ Authorization: `Bearer ${token}` });
+    }
+  });
+
+  it('has its plugin killed when the source stops, even if that ignores SIGTERM', async function () {
+    needs(this, 'sleep');
+    await write({
+      'a/config': config({ exec }),
+      'a/plugin': '#!/bin/sh\ntrap "" TERM; echo $$ > "$0.pid"; exec sleep 100',
+      'a/plugin.pid': '',
+    });
+    const stop = new AbortController();
+    const outcome = sentHeaders(stop.signal).catch((reason) => reason);
+    const pid = async () => Number(await readFile(join(folder, 'a/plugin.pid'), 'utf8'));
+    await until(async () => (await pid()) > 0);
+    stop.abort();
+    expect(await outcome).to.equal(stop.signal.reason);
+    await until(() =>
+      pid()
+        .then((id) => !process.kill(id, 0))
+        .catch(({ code }) => code === 'ESRCH'),
+    );
+  });
+
+  it('runs its plugin again only if the credential has expired', async () => {
+    await write({ 'a/config': config({ exec }) });
+    const access = await accessTo(options, env);
+    for (const [year, sent] of [
+      ['2000', '2000'],
+      ['2998', '2998'],
+      ['2999', '2998'],
+    ]) {
+      await write({ 'a/plugin': printing({ token: year, expirationTimestamp: `${year}-01-01T00:00:00Z` }) });
+      expect((await access.credentials()).headers).to.deep.equal({ Authorization: `Bearer ${sent}` });
+    }
+  });
+
+  it("trusts an intermediate authority, and presents its plugin's certificate, also through a proxy", async () => {
+    const api = createServer({ ...pair('issued'), ca: pem('ca.crt'), requestCert: true }, (_, response) =>
+      response.end('true'),
+    );
+    const portOf = (one: Pick<Server, 'address'>) => (one.address() as AddressInfo).port;
+    const proxy = createProxy().on('connect', (_, socket) => {
+      socket.write('HTTP/1.1 200 OK\r\n\r\n');
+      pipeline(socket, connect(portOf(api), '127.0.0.1'), socket, () => {});
+    });
+    for (const one of [api, proxy]) await once(one.listen(0, '127.0.0.1'), 'listening');
+    try {
+      for (const proxyUrl of [undefined, `http://127.0.0.1:${portOf(proxy)}`]) {
+        const reached = { ...cluster, server: `https://127.0.0.1:${portOf(api)}`, 'proxy-url': proxyUrl };
+        await write({
+          'ca.crt': pem('issuing-ca.crt'),
+          'a/config': { ...config({ exec }), clusters: [{ name: 'dev', cluster: reached }] },
+          'a/plugin': printing({
+            clientCertificateData: pem('client.crt'),
+            clientKeyData: pem('client.key'),
+          }),
+        });
+        expect(await sentHeaders()).to.equal(true);
+      }
+    } finally {
+      for (const one of [api, proxy]) one.close().closeAllConnections();
     }
   });
 
@@ -195,6 +261,18 @@ describe('a kubeconfig', () => {
       { 'a/config': config({ tokenFile: 'token' }), 'a/token': 'sesame\nx' },
       'ERR_SOURCE_DENIED',
       /one token/,
+    ],
+    [
+      'the plugin is missing',
+      { 'a/config': config({ exec: { ...exec, args: ['sesame'] } }) },
+      'ERR_SOURCE_DENIED',
+      /ENOENT/,
+    ],
+    [
+      'the plugin prints a bare token',
+      { 'a/config': config({ exec }), 'a/plugin': '#!/bin/sh\necho sesame' },
+      'ERR_SOURCE_DENIED',
+      /no ExecCredential/,
     ],
   ] as const)
     it(`is refused with the cause, and without its secrets, if ${what}`, async () => {
