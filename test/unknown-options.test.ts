@@ -14,6 +14,7 @@ import { AgentClient } from '../src/client/index.js';
 import { joinCluster, observeCluster } from '../src/cluster/index.js';
 import { backendOfUrl, ControlLog, controller, copyLog, etcd, sqlite } from '../src/control/index.js';
 import { Disgover } from '../src/index.js';
+import { loadIdentity, loadSecretRing, loadSecrets, openIdentity } from '../src/io/key-file.js';
 import { resolver } from '../src/resolve/index.js';
 import { dnsNames, dnsSrv } from '../src/sources/dns/index.js';
 import { seedFile } from '../src/sources/file/index.js';
@@ -26,6 +27,7 @@ import { Hub, memory } from '../transports/memory/index.js';
 import { tcp } from '../transports/tcp/index.js';
 import { ws } from '../transports/ws/index.js';
 import { startBeside } from './support/agents.js';
+import { withDataFolder } from './support/data-folder.js';
 import { expectCode } from './support/expect-code.js';
 import { warningsDuring } from './support/process-warnings.js';
 import { SimulatedGroup } from './support/simulated-group.js';
@@ -195,6 +197,13 @@ describe('input that is not understood', () => {
       );
     });
   }
+
+  for (const load of [loadIdentity, openIdentity, loadSecrets, loadSecretRing])
+    it(`causes a warning in ${load.name}`, () =>
+      withDataFolder((folder) => {
+        const call = () => load(`${folder}/key`, { [load.name]: 1 }).catch(() => {});
+        return expectOneWarning(call, 'ERR_UNKNOWN_OPTION', `"${load.name}"`);
+      }));
 
   const register = async (contact: object, options: object = {}) =>
     (await client.register({ ...contact }, options)).release();
