@@ -13,6 +13,7 @@ import { dropsNewKeys } from './reshaping.js';
 import { brokenOf, type Found, type SearchOptions, search } from './search.js';
 import type { Subject } from './subject.js';
 import { subjectsOf } from './subjects.js';
+import { type DroppedUpdate, droppedUpdateOf } from './updates.js';
 import { isWrittenOnce, setAt, setPathsOf } from './write-once.js';
 
 export interface ArbiterCheckOptions {
@@ -75,6 +76,7 @@ export function checkArbiter(
     );
   const searched: { found: Found; label: string }[] = [];
   let suggested: string | undefined;
+  let dropped: DroppedUpdate | undefined;
   for (const [i, subject] of subjects.entries()) {
     // A slow rule must leave time for the later ones.
     const until = runtime.now() + (endsAt - runtime.now()) / Math.min(subjects.length - i, FULL_SEARCHES);
@@ -88,10 +90,17 @@ export function checkArbiter(
     searched.push({ found, label: subject.label });
     suggested = suggestWriteOnce(subject, found, settings);
     if (brokenOf(found).length > 0) break;
+    dropped ??= droppedUpdateOf(subject, found, settings.isLate);
   }
   const { found, label } = searched.reduce((a, b) => (severityOf(b.found) > severityOf(a.found) ? b : a));
   const checks = searched.reduce((sum, one) => sum + one.found.checks, 0);
-  return reportOf({ ...found, checks }, seed, strict, suggested, subjects.length > 1 ? label : undefined);
+  return reportOf(
+    { ...found, checks, dropped },
+    seed,
+    strict,
+    suggested,
+    subjects.length > 1 ? label : undefined,
+  );
 }
 
 /** 2 for a broken law, 1 for notes, otherwise 0. */

@@ -6,6 +6,7 @@ import type { Fields } from './fields.js';
 import type { LawName, Step } from './laws.js';
 import { brokenOf, type Finding, type Found } from './search.js';
 import type { Text } from './trial.js';
+import type { DroppedUpdate } from './updates.js';
 
 export interface ArbiterReport {
   /** Whether all laws hold. Notes count only with `strict`. */
@@ -47,11 +48,11 @@ const NAMES = ['a', 'b', 'c'] as const;
 
 /** `suggested` is a path with which the option `writeOnce` would make the arbiter pass. `label` names the id. */
 export function reportOf(
-  found: Found,
+  found: Found & { readonly dropped?: DroppedUpdate | undefined },
   seed: number,
   isStrict: boolean,
   suggested?: string,
-  label = 'the same id',
+  label?: string,
 ): ArbiterReport {
   const { findings, clocks, checks, guessed, writeOnce } = found;
   const broken = brokenOf(found);
@@ -59,7 +60,8 @@ export function reportOf(
   const isOk = broken.length === 0 && (notes.length === 0 || !isStrict);
   const fault = broken.length === 0 ? 'has notes, which count in a strict check' : 'breaks a law';
   const verdict = `The arbiter ${isOk ? 'keeps all laws' : fault}`;
-  const left = findings.length === 0 ? '' : ` All contacts below have ${label}, which is left out.`;
+  const left =
+    findings.length === 0 ? '' : ` All contacts below have ${label ?? 'the same id'}, which is left out.`;
   return {
     ok: isOk,
     seed,
@@ -76,9 +78,20 @@ export function reportOf(
         ? []
         : [`Assumed: a key of the set ${writeOnce} never gets two different values.`]),
       ...(found.hasUndeclaredSet ? [`Advice: ${UNDECLARED_SET_ADVICE}.`] : []),
+      ...(found.dropped ? [droppedText(found.dropped, label !== undefined)] : []),
       ...(guessed ? [guessText(guessed)] : []),
     ].join('\n\n'),
   };
+}
+
+function droppedText({ label, first, update }: DroppedUpdate, hasSeveralIds: boolean): string {
+  return [
+    `Advice: a host cannot always update its own contact${hasSeveralIds ? ` with ${label}` : ''}, because the content alone breaks a tie.`,
+    `  it registers ${JSON.stringify(first)}`,
+    `  and then     ${JSON.stringify(update)}`,
+    '  the arbiter keeps the first',
+    'Break ties with the arbiter of vectorClock(), and use its arbiterDefaults too. byRank of disgover/arbiters/vector-clock returns both.',
+  ].join('\n');
 }
 
 function suggestionText(path: string): string {

@@ -109,12 +109,18 @@ export class Subject {
     return hasNewFields && this.registerAll(completed) !== undefined ? completed : [];
   }
 
-  /** The contacts as `register` would publish them, a second apart. `undefined` if it would refuse one. */
-  registerAll(contacts: readonly Fields[]): readonly Text[] | undefined {
+  /**
+   * The contacts as `register` would publish them, a second apart. `undefined` if it would refuse one. With `asUpdates`,
+   * each registration knows the one before it.
+   */
+  registerAll(
+    contacts: readonly Fields[],
+    { asUpdates = this.#signerFields.length > 0 } = {},
+  ): readonly Text[] | undefined {
     const registered: Text[] = [];
     try {
       for (const [i, contact] of contacts.entries())
-        registered.push(this.#register(contact, i, registered.at(-1)));
+        registered.push(this.#register(contact, i, asUpdates ? registered.at(-1) : undefined));
       return registered;
     } catch (error) {
       if (error instanceof DisgoverError) return undefined;
@@ -129,8 +135,17 @@ export class Subject {
       const merged = decide(a, b);
       return [a, b, decide(undefined, a), decide(undefined, b)].includes(merged) ? undefined : merged;
     });
-    if (typeof result !== 'string') return false;
-    return !isSetOf(this.arbiter, JSON.parse(result)) && this.isPart?.(JSON.parse(result)) !== true;
+    return typeof result === 'string' && !this.isSet(result);
+  }
+
+  /** Whether the contact is declared a set, or a part of one. */
+  isSet(contact: Text): boolean {
+    try {
+      return isSetOf(this.arbiter, JSON.parse(contact)) || this.isPart?.(JSON.parse(contact)) === true;
+    } catch {
+      // The law `parts` reports this.
+      return false;
+    }
   }
 
   #checkSample(fields: Fields, sampleName: string): Fields {
@@ -148,8 +163,7 @@ export class Subject {
     const given = Object.entries(fields).filter(([name]) => !this.#signerFields.includes(name));
     const nameField = this.#name !== undefined && 'name' in fields && { name: this.#name };
     const contact: Contact = { id: this.id, ...copyOfJson(Object.fromEntries(given)), ...nameField };
-    const known: Contact | undefined =
-      previous && this.#signerFields.length > 0 ? JSON.parse(previous) : undefined;
+    const known: Contact | undefined = previous ? JSON.parse(previous) : undefined;
     const context = { now: NOW + elapsedSeconds * 1_000, known, identity: this.#identity };
     const registered = this.#applyDefaults(contact, context);
     const encoded = EncodedContact.encode(registered);
