@@ -3,19 +3,17 @@
 import { useEffect, useState } from 'preact/hooks';
 import { Engine } from './engine.js';
 import { jsonOf } from './parts.js';
+import { Places } from './places.js';
 import type { Conflict, Settled } from './worker/conflict.js';
 
 const TYPING_MS = 300;
 const MAX_SECONDS = 5;
 const NODES = ['A', 'B'];
 
-const SOURCE = `(incumbent, candidate) => {
-  if (!incumbent) return candidate;
-  const rank = ({ data }) => Number.isFinite(data?.priority) ? data.priority : 0;
-  // canonicalText is from disgover/plugin.
-  const tie = canonicalText(incumbent) >= canonicalText(candidate) ? 1 : -1;
-  return (rank(incumbent) - rank(candidate) || tie) > 0 ? incumbent : candidate;
-}`;
+const SOURCE = `import { byRank } from 'disgover/arbiters/vector-clock';
+
+// The higher priority wins. In a tie, the newer contact does.
+export default byRank((contact) => contact.data?.priority);`;
 
 const arbiters = {
   vectorClock: {
@@ -33,7 +31,7 @@ const arbiters = {
   },
   own: {
     title: 'Your own',
-    rule: 'It gets the contact that a node has, or undefined if there is none, and the one that arrives. All nodes agree if its result does not depend on their order. The command “disgover arbiter check” tests that thoroughly.',
+    rule: 'Paste an arbiter from the manual, or write a function (incumbent, candidate) => … It gets the contact that a node has, or undefined if there is none, and the one that arrives. All nodes agree if its result does not depend on their order. The command “disgover arbiter check” tests that thoroughly.',
     inputs: [{ data: { priority: 1, url: 'http://a' } }, { data: { priority: 5, url: 'http://b' } }],
   },
 };
@@ -98,6 +96,7 @@ export function ConflictPart() {
           {settled?.result && <pre class="winner">{jsonOf(settled.result)}</pre>}
         </div>
       </div>
+      {settled && <Places {...settled} />}
     </section>
   );
 }
@@ -141,9 +140,9 @@ function useOutcome(conflict: Conflict) {
     };
     const giveUp = () => engine?.stop(`The arbiter has not returned within ${MAX_SECONDS} seconds.`);
     let timer = setTimeout(() => {
-      engine = new Engine((isInOwnCode) => {
+      engine = new Engine(() => {
         clearTimeout(timer);
-        if (isInOwnCode) timer = setTimeout(giveUp, 1_000 * MAX_SECONDS);
+        timer = setTimeout(giveUp, 1_000 * MAX_SECONDS);
       });
       engine
         .call('settle', conflict)

@@ -27,7 +27,8 @@ export function LookupPart({ session }: Pick<Props, 'session'>) {
         Every node and every name has a key of {KEY_BITS} bits, and the distance of two keys is their XOR. A
         name’s <i>contact</i> says where it runs, and is kept by the <i>k</i> = {SETTINGS.k} closest nodes. To
         find it, a node asks the closest nodes it knows. They name closer ones, which it asks next, until one
-        returns the contact or no closer node is left. That is Kademlia.
+        returns the contact or no closer node is left. That is Kademlia, and it takes two requests:{' '}
+        <b>FIND-NODE</b> asks for a contact or for closer nodes, and <b>PING</b> checks that a host is alive.
       </p>
       <form class="controls" onSubmit={onSubmit}>
         <input
@@ -123,7 +124,7 @@ function Steps({ session, lookup }: Props) {
         {steps.slice(0, shown).map((step, index) => (
           <li key={step.id} class="step" aria-current={index === shown - 1 ? 'step' : undefined}>
             <span>
-              Hop {step.hop}: asks <NodeButton id={step.id} session={session} />
+              Hop {step.hop}: FIND-NODE to <NodeButton id={step.id} session={session} />
             </span>
             <Key id={step.id} shared={KEY_BITS - step.distanceBits} />
             <small class={step.type === 'failed' ? 'fault' : ''}>{responseOf(step, steps)}</small>
@@ -134,9 +135,26 @@ function Steps({ session, lookup }: Props) {
         ))}
       </ol>
       <p class="outcome" role="status">
-        {isOver && !session.isOutdated && <Outcome session={session} lookup={lookup} />}
+        {isOver && !session.isOutdated && (
+          <>
+            <Outcome session={session} lookup={lookup} /> <Host session={session} lookup={lookup} />
+          </>
+        )}
       </p>
     </div>
+  );
+}
+
+function Host({ session, lookup: { host } }: Props) {
+  if (host === undefined) return null;
+  const button = <NodeButton id={host} session={session} />;
+  if (!session.dead.has(host)) return <span class="host">Its host is {button}.</span>;
+  return (
+    <span class="host">
+      <b class="fault">Its host {button} is dead.</b> A killed host cannot withdraw its contact, so copies
+      remain until they expire. A PING would get no response, and a find with <code>alive</code> and{' '}
+      <code>fresh</code> would leave the contact out.
+    </span>
   );
 }
 

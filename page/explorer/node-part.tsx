@@ -24,8 +24,9 @@ export function NodePart({ session, id, contacts }: Props) {
       <h2>Inside {nameOf(id)}: its k-buckets</h2>
       <p class="lead">
         A node has one bucket for each stripe below, and keeps the contacts of at most <i>k</i> = {SETTINGS.k}{' '}
-        nodes in each. So it knows its neighbours well, and few of the many nodes far away. {nameOf(id)}{' '}
-        {dead.has(id) ? 'is dead. It knew' : 'knows'} {contacts.length} of the other {others.length} nodes.
+        nodes in each. So it knows its neighbours well, and few of the many nodes far away. A node that no
+        longer responds to a PING loses its place. {nameOf(id)} {dead.has(id) ? 'is dead. It knew' : 'knows'}{' '}
+        {contacts.length} of the other {others.length} nodes.
       </p>
       <div class="controls">
         <select

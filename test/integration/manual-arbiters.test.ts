@@ -32,6 +32,14 @@ for (const name of ['priority-arbiter', 'plain-arbiter', 'tutorial-arbiter'])
       }));
   });
 
+describe("the manual's merging-arbiter", () => {
+  it('keeps all laws, and gets no advice', async () => {
+    const samples = [{ data: { workers: ['ada', 'grace'] } }];
+    const { text } = assertArbiter(await importArbiter(sample('merging-arbiter')), { samples, runs: 50 });
+    expect(text).to.not.include('Advice');
+  });
+});
+
 describe('hasData', () => {
   it('is false only without a contact or without data', () => {
     const id = idOf('shop');

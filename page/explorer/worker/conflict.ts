@@ -1,14 +1,16 @@
 // Two nodes register one name before they know of each other. A third node joins both, and finds the name.
 
-import { type ArbiterFunction, type Contact, type Disgover, type DisgoverOptions, idOf } from 'disgover';
+import type { ArbiterFunction, Contact, Disgover } from 'disgover';
 import { gSet } from 'disgover/arbiters/g-set';
 import { vectorClock } from 'disgover/arbiters/vector-clock';
-import { canonicalText, isSameJson } from 'disgover/plugin';
-import { Simulation } from './simulation.js';
+import { isSameJson } from 'disgover/plugin';
+import { readPasted } from './pasted.js';
+import { type Decision, decideInBucket, decideInCache } from './places.js';
+import { NAME, Scene } from './scene.js';
 
 export interface Conflict {
   readonly arbiter: 'vectorClock' | 'gSet' | 'own';
-  /** The text of the user's function. */
+  /** The text of the user's arbiter. */
   readonly source: string;
   /** What each of the two nodes registers, as JSON. */
   readonly inputs: readonly string[];
@@ -21,56 +23,59 @@ export interface Settled {
   readonly winner: number;
   /** Why other nodes could get another result. */
   readonly warning: string | undefined;
+  /** A string says why the nodes could not play the scene. */
+  readonly cache: Decision | string;
+  readonly bucket: Decision | string;
 }
 
-/** Called before and after the user's code runs, so that the page can end an endless loop. */
-type OnOwnCode = (isRunning: boolean) => void;
-
-const NAME = 'billing';
 const NODES = ['A', 'B'];
+const HEARTBEAT_MS = 250;
 
-export async function settle({ arbiter, source, inputs }: Conflict, onOwnCode: OnOwnCode): Promise<Settled> {
-  const options = {
-    vectorClock,
-    gSet: () => gSet({ path: 'workers' }),
-    own: () => compiled(source, onOwnCode),
-  }[arbiter]();
-  const simulation = new Simulation();
-  const faults: string[] = [];
-  const start = async (name: string, seeds: readonly Disgover[] = []) => {
-    const node = await simulation.start(name, {
-      ...options,
-      expect: 1,
-      seeds: seeds.map(({ contact }) => contact),
-    });
-    node.on('arbiterFault', ({ cause, detail }) => faults.push(cause === undefined ? detail : String(cause)));
-    return node;
-  };
-  const hosts: Disgover[] = [];
-  const contacts: Contact[] = [];
-  for (const [index, name] of NODES.entries()) {
-    const host = await start(name);
-    hosts.push(host);
-    try {
-      contacts.push(
-        await simulation.run(host.register({ ...objectOf(inputs[index] ?? ''), id: idOf(NAME) })),
-      );
-    } catch (error) {
-      if (faults.length === 0)
-        throw new Error(`Node ${name} cannot register that: ${(error as Error).message}`);
-    }
-  }
-  const reader = await start('C', hosts);
-  await simulation.sleep(10_000);
-  const result = await simulation.run(reader.find({ name: NAME }, { fresh: true }));
-  if (faults.length > 0) throw new Error(`The arbiter has failed: ${faults[0]}`);
+/** `onAlive` is called regularly unless the user's code is stuck, so that the page can end an endless loop. */
+export async function settle({ arbiter, source, inputs }: Conflict, onAlive: () => void): Promise<Settled> {
+  const load = {
+    vectorClock: async () => vectorClock(),
+    gSet: async () => gSet({ path: 'workers' }),
+    own: () => readPasted(source),
+  }[arbiter];
+  onAlive();
+  const chosen = await load();
+  // The thread ends with this call, and the timer with it.
+  setInterval(onAlive, HEARTBEAT_MS);
+  const { contacts, result } = await decideAtHolders(new Scene(load), inputs);
   let warning: string | undefined;
   try {
-    warning = arbiter === 'own' ? brokenLawOf(options.arbiter as ArbiterFunction, contacts) : undefined;
+    warning = brokenLawOf((a, b) => chosen.arbiter(structuredClone(a), structuredClone(b)), contacts);
   } catch (error) {
     throw new Error(`The arbiter has failed: ${error}`);
   }
-  return { contacts, result, winner: contacts.findIndex((contact) => isSameJson(contact, result)), warning };
+  const fields = inputs.map(objectOf) as [object, object];
+  const explain = ({ message }: Error) => message;
+  return {
+    contacts,
+    result,
+    winner: contacts.findIndex((contact) => isSameJson(contact, result)),
+    warning,
+    cache: await decideInCache(new Scene(load), fields).catch(explain),
+    bucket: await decideInBucket(new Scene(load), fields).catch(explain),
+  };
+}
+
+async function decideAtHolders(scene: Scene, inputs: readonly string[]) {
+  const hosts: Disgover[] = [];
+  const contacts: Contact[] = [];
+  for (const [index, name] of NODES.entries()) {
+    const host = await scene.start(name);
+    hosts.push(host);
+    try {
+      contacts.push(await scene.register(host, objectOf(inputs[index] ?? '')));
+    } catch (error) {
+      throw new Error(`Node ${name} cannot register that: ${(error as Error).message}`);
+    }
+  }
+  const reader = await scene.start('C', { seeds: hosts });
+  await scene.simulation.sleep(10_000);
+  return { contacts, result: await scene.run(reader.find({ name: NAME }, { fresh: true })) };
 }
 
 /** Contacts reach a node in any order, and any number of times. The repeats also reveal a random choice. */
@@ -89,33 +94,4 @@ function objectOf(text: string): object {
   const value = JSON.parse(text);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
   throw new Error('expected an object such as { "data": 1 }');
-}
-
-/** An arbiter also gets the contacts of the nodes themselves. The user's function is spared those. */
-function compiled(source: string, onOwnCode: OnOwnCode): Partial<DisgoverOptions> {
-  const watched = <Result>(run: () => Result): Result => {
-    onOwnCode(true);
-    try {
-      return run();
-    } finally {
-      onOwnCode(false);
-    }
-  };
-  let own: ArbiterFunction;
-  try {
-    own = watched(() =>
-      new Function(
-        'canonicalText',
-        `'use strict'; return (${source.replace(/^\s*(?:export\s+)?(?:const\s+\w+\s*=)?|;\s*$/g, '')}\n)`,
-      )(canonicalText),
-    );
-  } catch (error) {
-    throw new Error(`The arbiter does not compile: ${error}`);
-  }
-  if (typeof own !== 'function')
-    throw new Error('The arbiter must be a function: (incumbent, candidate) => …');
-  return {
-    arbiter: (incumbent, candidate) =>
-      candidate.id === idOf(NAME) ? watched(() => own(incumbent, candidate)) : candidate,
-  };
 }

@@ -19,8 +19,8 @@ const calls = {
   kill: (id: string) => network.kill(id),
   contactsOf: (id: string) => network.contactsOf(id),
   measure: () => network.measure(),
-  /** Its progress is 1 while the user's function runs, and otherwise 0. */
-  settle: (conflict: Conflict) => settle(conflict, (isRunning) => send({ progress: Number(isRunning) })),
+  /** Its progress only shows that the thread is not stuck. */
+  settle: (conflict: Conflict) => settle(conflict, () => send({ progress: 0 })),
 };
 
 export type Calls = typeof calls;

@@ -18,6 +18,8 @@ export interface Lookup {
   readonly holders: readonly string[];
   readonly steps: readonly LookupStep[];
   readonly found?: Contact | undefined;
+  /** The node at the address of `found`. */
+  readonly host?: string | undefined;
   /** `find` has sent no request. */
   readonly isCached?: boolean;
 }
@@ -104,7 +106,7 @@ export class Network {
     const own = found
       ? undefined
       : await this.#simulation.run(this.#node(asker).find({ name }, { fresh: true })).catch(() => undefined);
-    return { ...this.#question(name, asker), steps, found: found ?? own };
+    return { ...this.#question(name, asker), steps, ...this.#withHost(found ?? own) };
   }
 
   /** `find` reports no steps. So unless it is answered without a request, the same lookup is also traced. */
@@ -119,7 +121,7 @@ export class Network {
     const found = await this.#simulation.run(this.#node(asker).find({ name }, { fresh }));
     if (first !== undefined) return first;
     if (found === undefined || this.#requestsOf(asker) > before) return this.lookUp(name, asker);
-    return { ...this.#question(name, asker), steps: [], found, isCached: true };
+    return { ...this.#question(name, asker), steps: [], ...this.#withHost(found), isCached: true };
   }
 
   kill(id: string): void {
@@ -171,6 +173,11 @@ export class Network {
 
   #question(name: string, asker: string) {
     return { name, id: idOf(name), asker, holders: this.#holders.get(name) ?? [] };
+  }
+
+  #withHost(found: Contact | undefined) {
+    const isHost = ({ contact }: Disgover) => contact.transport?.host === found?.transport?.host;
+    return { found, host: [...this.nodes.values()].find(isHost)?.id };
   }
 
   #farthestFirst(name: string): readonly string[] {

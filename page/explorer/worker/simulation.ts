@@ -11,7 +11,8 @@ const silent = { debug() {}, info() {}, warn() {}, error() {} };
 interface Host {
   readonly address: string;
   /** `end` tells the peer that the connection has broken. */
-  readonly wires: Pick<Wire, 'end'>[];
+  readonly wires: (Pick<Wire, 'end'> & { readonly peer: Host | undefined })[];
+  readonly outOfReach: Set<Host | undefined>;
   isDead: boolean;
 }
 
@@ -24,12 +25,20 @@ export class Simulation {
   #now = Date.UTC(2026, 0);
   #state = 1;
 
-  /** The node has no key pair, because signatures would take most of the time. */
-  start(name: string, options: Partial<DisgoverOptions>): Promise<Disgover> {
+  /** By default the node has no key pair, because signatures would take most of the time. */
+  start(name: string, options: Partial<DisgoverOptions>, isClientOnly = false): Promise<Disgover> {
     const number = this.#hosts.size + 1;
-    const host: Host = { address: `127.${number >> 8}.${number & 255}.1`, wires: [], isDead: false };
+    const host: Host = {
+      address: `127.${number >> 8}.${number & 255}.1`,
+      wires: [],
+      outOfReach: new Set(),
+      isDead: false,
+    };
     this.#hosts.set(idOf(name), host);
-    const transport = memory({ network: this.#networkOf(host), host: host.address, port: PORT });
+    const transport = memory({
+      network: this.#networkOf(host),
+      ...(isClientOnly ? { listen: false } : { host: host.address, port: PORT }),
+    });
     const runtime = this.#runtimeOf(host);
     return this.run(Disgover.start({ id: idOf(name), transport, runtime, logger: silent, ...options }));
   }
@@ -40,6 +49,18 @@ export class Simulation {
     host.isDead = true;
     this.#hub.listeners.delete(`${host.address}:${PORT}`);
     for (const wire of host.wires.splice(0)) wire.end();
+  }
+
+  /** Breaks the connections between two nodes, and lets new ones time out. */
+  separate(...nodes: [Disgover, Disgover]): void {
+    const [a, b] = nodes.map(({ contact }) => this.#hostAt(contact.transport?.host)) as [Host, Host];
+    for (const [host, other] of [
+      [a, b],
+      [b, a],
+    ] as const) {
+      host.outOfReach.add(other);
+      for (const wire of host.wires) if (wire.peer === other) wire.end();
+    }
   }
 
   /** Lets time pass until the promise has settled. */
@@ -69,19 +90,25 @@ export class Simulation {
     return items[this.#random() % items.length] as Item;
   }
 
+  #hostAt(address: string | undefined): Host | undefined {
+    return [...this.#hosts.values()].find((host) => host.address === address);
+  }
+
   #networkOf(host: Host): MemoryNetwork {
     const hub = this.#hub;
     return {
       listeners: hub.listeners,
       connect: (from, to, attach, onRefused) => {
-        const other = [...this.#hosts.values()].find(({ address }) => address === to.host);
+        const other = this.#hostAt(to.host);
         const tracked: Attach = (wire) => {
           const end = attach(wire);
-          host.wires.push(wire);
-          other?.wires.push({ end: () => end.onEnd() });
+          host.wires.push({ peer: other, end: () => wire.end() });
+          other?.wires.push({ peer: host, end: () => end.onEnd() });
           return end;
         };
-        return host.isDead ? () => {} : hub.connect(from, to, tracked, onRefused);
+        return host.isDead || host.outOfReach.has(other)
+          ? () => {}
+          : hub.connect(from, to, tracked, onRefused);
       },
     };
   }

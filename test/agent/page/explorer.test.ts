@@ -4,10 +4,12 @@ import { expect } from 'chai';
 import type { Browser, Page, Worker } from 'playwright-core';
 import type { Agent } from '../../../src/agent/index.js';
 import type { Contact, LookupTrace, RoutingHealth } from '../../../src/index.js';
-import { canonicalText } from '../../../src/plugin.js';
 import { assertArbiter } from '../../../src/testing/index.js';
 import { launchChromium } from '../../support/chromium.js';
+import { importArbiter } from '../../support/import-arbiter.js';
+import { sample } from '../../support/manual.js';
 import { needs } from '../../support/needs.js';
+import { readInRoot } from '../../support/programs.js';
 import { start } from '../http/running-agent.js';
 
 const markup = '<img src=x onerror=alert(1)>';
@@ -43,6 +45,18 @@ describe('the explorer', () => {
     if (registers) await page.getByText('has registered the name').waitFor();
     await press('Find');
     await page.getByText(`looks for ${name}`).waitFor();
+  }
+
+  /** Resolves to the contacts that the find, the cache and the k-bucket end with. */
+  async function paste(source: string, ...inputs: [object, object]): Promise<Contact[]> {
+    await page.getByLabel('Your own').check();
+    await page.getByLabel('Your arbiter').fill(source);
+    for (const [i, data] of inputs.entries())
+      await page.getByLabel(`Node ${'AB'[i]} registers`).fill(JSON.stringify({ data }));
+    await page.locator('#conflict[aria-busy=false]').waitFor();
+    const kept = await page.locator('#conflict .thirds > :last-child pre').allTextContents();
+    expect(kept, (await page.locator('#conflict .fault').allTextContents()).join()).to.have.length(3);
+    return kept.map((text) => JSON.parse(text));
   }
 
   before(async function () {
@@ -83,7 +97,7 @@ describe('the explorer', () => {
         id,
       );
       expect(await steps().nth(index).textContent())
-        .to.include(`Hop ${hop}: asks ${atob(id)}`)
+        .to.include(`Hop ${hop}: FIND-NODE to ${atob(id)}`)
         .and.include(`< 2${distanceBits}`)
         .and.include(found ? 'returns the contact' : `names ${named} node`);
     }
@@ -144,6 +158,16 @@ describe('the explorer', () => {
     expect((await lastTrace()).steps.at(-1)?.id).to.not.equal(holder);
   });
 
+  it("says so when it has found a killed host's contact", async () => {
+    await find('mail');
+    const host = (await page.locator('.outcome .host button').textContent()) as string;
+    expect((await lastTrace()).found?.data).to.eql({ url: `http://${host}:8080` });
+    await press(host);
+    await page.getByText(`Inside ${host}:`).waitFor();
+    await press('Kill it, and look up again');
+    await page.getByText(`Its host ${host} is dead.`).waitFor();
+  });
+
   it('settles a conflict with the vector clock and with the G-Set', async () => {
     const result = part('A conflict').getByRole('status');
     await result.getByText('the contact of A').waitFor();
@@ -156,13 +180,57 @@ describe('the explorer', () => {
   it("runs the user's own arbiter", async () => {
     await page.getByLabel('Your own').check();
     await page.getByText('the contact of B').waitFor();
-    const sample = await page.getByLabel('Your arbiter').inputValue();
-    assertArbiter(new Function('canonicalText', `return ${sample}`)(canonicalText));
+    const rules = await importArbiter(await page.getByLabel('Your arbiter').inputValue());
+    expect(assertArbiter(rules).text).to.not.include('Advice');
     await page.getByLabel('Your arbiter').fill('(a, b) => (a?.data.priority < b.data.priority ? a : b)');
     await page.getByText('the contact of A').waitFor();
   });
 
+  const better = { number: 1, priority: 5, role: 'primary' };
+  const worse = { number: 2, priority: 1, role: 'standby' };
+
+  for (const name of ['priority-arbiter', 'plain-arbiter', 'tutorial-arbiter', 'broken-arbiter'])
+    it(`lets the manual's ${name} keep the better contact in a find, a cache and a k-bucket`, async () => {
+      for (const { data } of await paste(sample(name), better, worse)) expect(data).to.eql(better);
+      for (const name of ['In a cache', 'In a k-bucket'])
+        expect(await page.getByRole('article', { name }).textContent())
+          .to.include('standby')
+          .and.include('keeps the incumbent');
+    });
+
+  it('lets an arbiter that expects two contacts replace the incumbent', async () => {
+    const source = '(a, b) => (a.data.priority > b.data.priority ? a : b)';
+    for (const { data } of await paste(source, worse, better)) expect(data).to.eql(better);
+    expect(await page.getByText('takes the candidate').count()).to.equal(2);
+  });
+
+  for (const name of ['merging-arbiter', 'readme-arbiter'])
+    it(`lets the manual's ${name} merge in all three places`, async () => {
+      for (const { data } of await paste(sample(name), { workers: ['ada'] }, { workers: ['grace'] }))
+        expect(data).to.eql({ workers: ['ada', 'grace'] });
+    });
+
+  for (const [title, source, expected] of [
+    ['a set with leases', sample('shared-set'), '"workers":["a","b"]'],
+    ['signed()', sample('signed-node'), '"signature"'],
+    ['byPrefix()', sample('prefix-arbiter'), '"vectorClock"'],
+    ['lastWriteWins()', 'lastWriteWins()', '"timestamp"'],
+    ['compose()', "compose({ rest: vectorClock(), fields: { 'data.tags': union() } })", '"tags":["a","b"]'],
+    ['the example package', readInRoot('examples/arbiter-package/index.js'), '"counts":{"a":1,"b":1}'],
+    [
+      'a module that renames',
+      "import { lastWriteWins as last } from 'disgover/arbiters/last-write-wins'\nconst rule = last()\nexport { rule as arbiter }",
+      '"timestamp"',
+    ],
+  ] as const)
+    it(`runs ${title} as it is pasted`, async () => {
+      const dataOf = (key: string) => ({ workers: [key], tags: [key], counts: { [key]: 1 } });
+      const [found] = await paste(source, dataOf('a'), dataOf('b'));
+      expect(JSON.stringify(found)).to.include(expected);
+    });
+
   for (const [source, message] of [
+    ["import rule from './rule.mjs';", 'cannot import ./rule.mjs'],
     ['(a, b) => {', 'does not compile: SyntaxError'],
     [`() => { throw new Error('${markup}') }`, `has failed: Error: ${markup}`],
     ['(a, b) => b', 'which contact arrives first'],
@@ -170,6 +238,7 @@ describe('the explorer', () => {
     ['() => { for (;;); }', 'has not returned'],
   ] as const)
     it(`shows the mistake in ${source}`, async () => {
+      await page.getByLabel('G-Set').check();
       await page.getByLabel('Your own').check();
       await page.getByLabel('Your arbiter').fill(source);
       await page.getByRole('alert').getByText(message).waitFor();
@@ -196,6 +265,14 @@ describe('the explorer', () => {
     await find(markup.repeat(3));
     expect(await page.locator('img').count()).to.equal(0);
     expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(360);
+    const linesOfCells = await page.evaluate<
+      number[]
+    >(`[...document.querySelectorAll('.buckets td.id')].map((cell) => {
+      const range = new Range();
+      range.selectNodeContents(cell);
+      return range.getClientRects().length;
+    })`);
+    expect(new Set(linesOfCells)).to.eql(new Set([1]));
   });
 
   it('loads nothing but itself, and lets no code reach the agent', async () => {
