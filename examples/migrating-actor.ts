@@ -11,7 +11,12 @@ interface Placement {
 
 // `vectorClock()` is the default; it is written out to show where an arbiter goes.
 const start = (...seeds: Disgover[]) =>
-  Disgover.start({ transport: tcp(), seeds: seeds.map(({ contact }) => contact), ...vectorClock() });
+  Disgover.start({
+    transport: tcp(),
+    strict: true,
+    seeds: seeds.map(({ contact }) => contact),
+    ...vectorClock(),
+  });
 
 const berlin = await start();
 const paris = await start(berlin);

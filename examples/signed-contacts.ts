@@ -16,6 +16,7 @@ async function start(name: string, ...seeds: Contact[]): Promise<Disgover> {
   const identity = await openIdentity(join(folder, `${name}.key`));
   return Disgover.start({
     transport: tcp(),
+    strict: true,
     identity,
     requireIdentity: true,
     seeds,
@@ -38,8 +39,7 @@ await show('registered');
 
 // Another member of the group tries to take over the name with its own key.
 const thief = await start('thief', first.contact);
-thief.on('registrationRefused', () => {}); // reports that the name is taken
-await thief.register({ id, data: { url: 'https://10.6.6.6' } });
+await thief.register({ id, data: { url: 'https://10.6.6.6' } }).catch((error) => console.log(error.code));
 await show('claimed');
 await thief.unregister(id);
 await show('withdrawn by it');

@@ -7,6 +7,7 @@ export type {
   FindOptions,
   LookupOptions,
   RegisterOptions,
+  WriteOptions,
 } from './base/call-options.js';
 export type { ConditionName } from './base/conditions.js';
 export type {

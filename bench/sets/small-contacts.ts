@@ -1,11 +1,12 @@
-// The CPU time for ordinary contacts, beside that of a release. The two take turns, so that noise hits both.
+// The CPU time for ordinary contacts, beside that of a release. They take turns, so that noise hits all alike.
 
 import type * as built from '../../test/support/built/disgover.js';
 import { exportsOf, type Packages } from '../../test/support/built/released.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { SimulatedGroup } from '../../test/support/simulated-group.js';
+import { SimulatedGroup, type StartOptions } from '../../test/support/simulated-group.js';
 
 type Build = Pick<typeof built, 'Disgover' | 'memory'>;
+type Costs = Record<'register' | 'frames' | 'find', number>;
 
 const ROUNDS = 31;
 const NAMES = 300;
@@ -14,29 +15,52 @@ const FINDS_OF_A_NAME = 5;
 export async function smallContacts(packages: Packages): Promise<Figure[]> {
   const load = (folder: string) => exportsOf<Build>(folder, ['', '/transports/memory']);
   const [current, released] = [await load(packages.new), await load(packages.old)];
-  const ratios = { register: [] as number[], find: [] as number[] };
+  const variants = {
+    released: { build: released },
+    lenient: { build: current },
+    strict: { build: current, strict: true },
+  };
+  const names = Object.keys(variants) as (keyof typeof variants)[];
+  const costs = { released: [] as Costs[], lenient: [] as Costs[], strict: [] as Costs[] };
   for (let round = 0; round < ROUNDS; round++) {
-    const early = round % 2 ? await costsOf(released, round) : undefined;
-    const now = await costsOf(current, round);
-    const before = early ?? (await costsOf(released, round));
-    ratios.register.push(now.register / before.register);
-    ratios.find.push(now.find / before.find);
+    const first = round % names.length;
+    for (const name of [...names.slice(first), ...names.slice(0, first)])
+      costs[name].push(await costsOf(variants[name], round));
   }
-  return Object.entries(ratios).map(([call, values]) => ({
-    name: `${call}: the median ratio to the release`,
-    value: values.sort((a, b) => a - b)[ROUNDS >> 1] as number,
-    unit: '',
-    most: 1.05,
-  }));
+  const figureOf = (
+    title: string,
+    variant: keyof typeof variants,
+    cost: keyof Costs,
+    most: number,
+  ): Figure => {
+    const ratios = costs[variant].map((one, round) => one[cost] / (costs.released[round] as Costs)[cost]);
+    return {
+      name: `${title}: the median ratio to the release`,
+      value: ratios.sort((a, b) => a - b)[ROUNDS >> 1] as number,
+      unit: '',
+      most,
+    };
+  };
+  return [
+    figureOf('register', 'lenient', 'register', 1.05),
+    figureOf('register with strict', 'strict', 'register', 1.05),
+    figureOf('frames of a register', 'lenient', 'frames', 1),
+    figureOf('frames of a register with strict', 'strict', 'frames', 1),
+    figureOf('find', 'lenient', 'find', 1.05),
+  ];
 }
 
-async function costsOf(build: Build, seed: number) {
-  const costs = { register: 0, find: 0 };
-  await new SimulatedGroup(seed, { build }).run(async (group) => {
+async function costsOf(options: StartOptions, seed: number): Promise<Costs> {
+  const costs = { register: 0, frames: 0, find: 0 };
+  await new SimulatedGroup(seed, options).run(async (group) => {
+    const frames = () =>
+      [...group.byName.keys()].reduce((sum, host) => sum + group.network.trafficOf(host).frames, 0);
     await group.startMany(30);
+    const framesBefore = frames();
     costs.register = await timeOf(NAMES, (i) =>
       group.any().register({ name: `name-${i}`, data: { port: i } }),
     );
+    costs.frames = frames() - framesBefore;
     costs.find = await timeOf(FINDS_OF_A_NAME * NAMES, (i) =>
       group.any().find({ name: `name-${i % NAMES}` }, { fresh: true }),
     );

@@ -6,7 +6,12 @@ import { tcp } from 'disgover/transports/tcp';
 import counter, { totalOf } from './index.js';
 
 async function startNode(t, ...seeds) {
-  const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1', port: 0 }), seeds, ...counter });
+  const node = await Disgover.start({
+    transport: tcp({ host: '127.0.0.1', port: 0 }),
+    strict: true,
+    seeds,
+    ...counter,
+  });
   t.after(() => node.close());
   return node;
 }
@@ -20,7 +25,9 @@ test('adds up the highest count of each host', async (t) => {
   const b = await startNode(t, a.contact);
   await a.register({ name: 'visits', data: { counts: { a: 3 } } });
   await b.register({ name: 'visits', data: { counts: { b: 4 } } });
-  await a.register({ name: 'visits', data: { counts: { a: 1 } } });
+  await assert.rejects(a.register({ name: 'visits', data: { counts: { a: 1 } } }), {
+    code: 'ERR_SUPERSEDED',
+  });
   assert.equal(totalOf(await b.find({ name: 'visits' }, { fresh: true })), 7);
 });
 

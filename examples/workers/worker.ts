@@ -14,7 +14,11 @@ const server = createServer((request, response) => {
 await once(server.listen(0, '127.0.0.1'), 'listening');
 const { port } = server.address() as AddressInfo;
 
-const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), seeds: process.argv.slice(2) });
+const node = await Disgover.start({
+  transport: tcp({ host: '127.0.0.1' }),
+  strict: true,
+  seeds: process.argv.slice(2),
+});
 const { services } = await joinCluster(node);
 const worker = await services.register('worker', { data: { url: `http://127.0.0.1:${port}` } });
 

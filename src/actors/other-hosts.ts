@@ -55,7 +55,8 @@ export class OtherHosts {
     if (takesActors === this.#isOffered) return;
     this.#isOffered = takesActors;
     const node = this.#node;
-    const call = takesActors ? node.register(this.#offer) : node.unregister(this.#offerOf(node));
+    const view = localViewOf(node);
+    const call = takesActors ? view.register(this.#offer) : view.unregister(this.#offerOf(node));
     call.catch((error) => {
       if (takesActors && error?.code !== 'ERR_CLOSED')
         this.#reports.fail(HOST_PREFIX + node.id, 'route', error);

@@ -10,7 +10,16 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
-export interface RegisterOptions extends CallOptions {
+export interface WriteOptions extends CallOptions {
+  /**
+   * How long the call may wait until another node has stored the write, in milliseconds. It then rejects with
+   * `ERR_UNCONFIRMED`, and the write stays in effect. It needs the node's option `strict`. Default: 10000, counted from
+   * the end of the first attempt.
+   */
+  readonly timeoutMs?: number;
+}
+
+export interface RegisterOptions extends WriteOptions {
   /**
    * How long holders keep the contact after its last announce, in milliseconds from 10000 to 3600000 (an
    * hour, the default). If the host crashes, the entity is still found for up to this long. The node
@@ -82,8 +91,9 @@ export interface FindOptions extends LookupOptions {
 export const NO_OPTIONS: CallOptions = Object.freeze({});
 
 const CALL = ['signal'] satisfies (keyof CallOptions)[];
-const REGISTER = [...CALL, 'ttlMs'] satisfies (keyof RegisterOptions)[];
-const CLAIM = [...REGISTER, 'deadAfterMs', 'leaseMs', 'timeoutMs', 'wait'] satisfies (keyof ClaimOptions)[];
+const WRITE = [...CALL, 'timeoutMs'] satisfies (keyof WriteOptions)[];
+const REGISTER = [...CALL, 'ttlMs', 'timeoutMs'] satisfies (keyof RegisterOptions)[];
+const CLAIM = [...REGISTER, 'deadAfterMs', 'leaseMs', 'wait'] satisfies (keyof ClaimOptions)[];
 const LOOKUP = [...CALL, 'timeoutMs', 'paths'] satisfies (keyof LookupOptions)[];
 const FIND = [...LOOKUP, 'fresh', 'agree', 'maxAgeMs', 'alive'] satisfies (keyof FindOptions)[];
 
@@ -93,9 +103,23 @@ export function checkCall(call: string, options: CallOptions): CallOptions {
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
-export function checkRegister(options: RegisterOptions): RegisterOptions {
+export function checkWrite(
+  call: string,
+  options: WriteOptions,
+  isStrict: boolean,
+  known: readonly string[] = WRITE,
+): WriteOptions {
   if (options === NO_OPTIONS) return options;
-  checkSignal('register', options, REGISTER);
+  checkSignal(call, options, known);
+  if (options.timeoutMs !== undefined && !isStrict)
+    throw new DisgoverError('BAD_OPTION', `${call}: timeoutMs needs a node with the option strict: true`);
+  checkDuration('timeoutMs', options.timeoutMs);
+  return options;
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
+export function checkRegister(options: RegisterOptions, isStrict: boolean): RegisterOptions {
+  checkWrite('register', options, isStrict, REGISTER);
   checkDuration('ttlMs', options.ttlMs, limits.registrationLeastMs, limits.registrationMs);
   return options;
 }

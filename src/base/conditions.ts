@@ -20,6 +20,7 @@ export type ConditionName =
   | 'storeFull'
   | 'sessionsFull'
   | 'registrationRefused'
+  | 'writeUnconfirmed'
   | 'certificateExpiring'
   | 'actorFailing'
   | 'deactivateHanging'

@@ -36,6 +36,7 @@ export const faultCodes = [
   'NO_NODES',
   'TIMEOUT',
   'LOOKUP_TIMEOUT',
+  'UNCONFIRMED',
   'SERVICE_MISSING',
   'CLAIM_UNDECIDED',
   'CLAIM_OF_SET',

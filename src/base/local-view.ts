@@ -1,7 +1,8 @@
 // What a node knows beyond its API, for the modules of this package that load no code of a node. It is not public.
 
+import type { WriteOptions } from './call-options.js';
 import type { Reporter } from './conditions.js';
-import type { Contact } from './contracts/contact.js';
+import type { Contact, ContactInput } from './contracts/contact.js';
 import type { ContactId } from './id/contact-id.js';
 import type { Alarms } from './runtime/alarms.js';
 
@@ -15,6 +16,13 @@ export interface LocalView {
   readonly reports: Reporter;
   /** Timers that end when the node closes. */
   readonly alarms: Pick<Alarms, 'after'>;
+  /** Writes that the package makes for itself. They neither wait for a receipt nor warn of a missing one. */
+  register(contact: Contact): Promise<Contact>;
+  unregister(id: ContactId): Promise<boolean>;
+  /** Like `register` at a strict node, but a doubtful field of the contact only causes a warning. */
+  registerStrictly(contact: ContactInput, options: WriteOptions): Promise<Contact>;
+  /** The other hosts' contacts that the node holds. Simulations check that a stored write is among them. */
+  replicasOf(id: ContactId): readonly Contact[];
   /** The best contact that the node holds or has cached. Its host may have ended it. */
   knownContact(id: ContactId): Contact | undefined;
   /** Whether hosts announce the id to this node, so that a search is unlikely to find more than `knownContact`. */

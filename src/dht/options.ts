@@ -210,6 +210,12 @@ export interface DisgoverOptions {
    * findable until they expire, which suits a host that restarts at once. Default: true.
    */
   readonly withdrawOnClose?: boolean;
+  /**
+   * Whether a write resolves only once another node has stored it, or this node is the whole group. A refused write then
+   * rejects with the reason, and one without a receipt with `ERR_UNCONFIRMED`. Recommended. Default false: such writes
+   * resolve, and the node warns.
+   */
+  readonly strict?: boolean;
 
   /**
    * A `pino` logger, or any object with `debug`, `info`, `warn` and `error`. Default: none. Errors that lose
@@ -256,6 +262,7 @@ export interface ResolvedOptions {
   readonly sessionIdleMs: number | undefined;
   readonly maxSessions: number;
   readonly withdrawOnClose: boolean;
+  readonly strict: boolean;
   readonly logger: Logger;
   /** Whether the application gave a logger. */
   readonly hasLogger: boolean;
@@ -291,6 +298,7 @@ const OPTION_NAMES = [
   'sessionIdleMs',
   'maxSessions',
   'withdrawOnClose',
+  'strict',
   'logger',
   'metrics',
   'runtime',
@@ -326,8 +334,9 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   const transports = checkTransports(options.transport);
   const runtime = resolveRuntime(options.runtime);
   const tuning = resolveTuning(options);
-  const { group = 'default', seeds = [], withdrawOnClose = true, logger, metrics } = options;
+  const { group = 'default', seeds = [], withdrawOnClose = true, strict = false, logger, metrics } = options;
   checkType('withdrawOnClose', withdrawOnClose, 'boolean');
+  checkType('strict', strict, 'boolean');
   checkType('admit', options.admit, 'function');
   checkGroupName(group);
   if (options.expect !== undefined) checkInteger('expect', options.expect, 1, limits.expectedNodes);
@@ -339,6 +348,7 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
     runtime,
     ...tuning,
     withdrawOnClose,
+    strict,
     group,
     ...resolveSeeds(seeds, transports),
     expected: options.expect,

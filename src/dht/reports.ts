@@ -37,9 +37,14 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
   TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
   SET_FULL: 'its set is full, so finds lack elements of this host; split it among several names',
   GUEST: 'its cluster has a control plane, which has not admitted this node',
+  NOT_ADMITTED: 'the hook `arbiterAdmission` there does not admit it',
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };
+
+export function adviceFor(code: FaultCode): string {
+  return adviceByCode[code] ?? 'see docs/node/errors.md';
+}
 
 /** These refusals hit all ids alike, and end without a change to the program. */
 const PASSING_CODES: ReadonlySet<FaultCode> = new Set(['DIAL_FAILED', 'TOO_MANY_CONTACTS']);
@@ -48,7 +53,7 @@ const ID_TAKEN_CODES: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STAL
 
 export interface ReportsDeps {
   /** If `hasLogger` is false, `logger` is a silent stub, and warnings are emitted with `process.emitWarning`. */
-  readonly options: Pick<ResolvedOptions, 'logger' | 'metrics' | 'hasLogger' | 'runtime'>;
+  readonly options: Pick<ResolvedOptions, 'logger' | 'metrics' | 'hasLogger' | 'runtime' | 'strict'>;
   readonly alarms: Alarms;
 }
 
@@ -58,11 +63,13 @@ export class Reports implements Reporter {
   readonly #logger: Logger;
   readonly #metrics: Metrics;
   readonly #hasLogger: boolean;
+  readonly #isStrict: boolean;
 
-  constructor({ options: { logger, metrics, hasLogger, runtime }, alarms }: ReportsDeps) {
+  constructor({ options: { logger, metrics, hasLogger, runtime, strict }, alarms }: ReportsDeps) {
     this.#logger = logger;
     this.#metrics = metrics;
     this.#hasLogger = hasLogger;
+    this.#isStrict = strict;
     this.warnings = new Warnings({
       now: () => runtime.now(),
       alarms,
@@ -136,11 +143,10 @@ export class Reports implements Reporter {
   registrationRefused(event: DisgoverEvents['registrationRefused']): void {
     const { id, code } = event;
     this.count('registrationRefused', code);
-    const advice = adviceByCode[code] ?? 'see docs/node/errors.md';
     const detail =
       event.detail === undefined
-        ? `another node refuses to hold ${quote(id)}, which is registered here: ${advice}`
-        : `the contact for ${quote(id)} is refused: ${event.detail}`;
+        ? `another node refuses to hold ${quote(id)}, which is registered here: ${adviceFor(code)}`
+        : `the contact for ${quote(id)} ${code === 'UNCONFIRMED' ? 'may be lost' : 'is refused'}: ${event.detail}`;
     const problem = {
       warning: new DisgoverError(code, detail),
       fields: event,
@@ -208,6 +214,12 @@ export class Reports implements Reporter {
   /** Reports a mistake that has no event of its own. */
   warn(warning: DisgoverError): void {
     this.#warnOnce({ warning });
+  }
+
+  /** Reports a call that would not do what it says. @throws the error, at a strict node. */
+  rejectOrWarn(error: DisgoverError): void {
+    if (this.#isStrict) throw error;
+    this.warn(error);
   }
 
   onListenerError(event: string, cause: unknown): void {

@@ -12,6 +12,7 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, Refusal } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
+import { warnOfUnknownOptions } from '../base/process-warnings.js';
 import { withTimeout } from '../base/runtime/abort.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import { ignoresVisit } from '../net/extensions.js';
@@ -61,8 +62,10 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   async ask(
     peer: Contact,
     bytes: Uint8Array | undefined,
-    { signal, timeoutMs, anew = false, visit = false }: AskOptions = {},
+    how: AskOptions = {},
   ): Promise<Uint8Array | undefined> {
+    warnOfUnknownOptions('ask', how, ['signal', 'timeoutMs', 'anew', 'visit']);
+    const { signal, timeoutMs, anew = false, visit = false } = how;
     const { tag } = this.#extension;
     if (bytes !== undefined && bytes.length > limits.partsBytes)
       throw new DisgoverError('BAD_OPTION', `${bytes.length} B > ${limits.partsBytes} B for one message`);
@@ -90,7 +93,9 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     for (const session of [...this.#engine.pool.open()]) session.judge();
   }
 
-  gone(contact: Contact, { isSilent = false } = {}): void {
+  gone(contact: Contact, how: { readonly isSilent?: boolean } = {}): void {
+    warnOfUnknownOptions('gone', how, ['isSilent']);
+    const { isSilent = false } = how;
     const { routing, contacts, liveness, quorum, options } = this.#engine;
     const node = EncodedContact.from(contact);
     const counts =

@@ -13,6 +13,14 @@ export function localViewOfEngine(engine: Engine): LocalView {
     reports: engine.reports,
     alarms: engine.alarms,
     maxLeaseMs: options.maxLeaseMs,
+    register: (contact) => engine.registrar.register(contact, {}, 'internal'),
+    unregister: (id) => engine.registrar.unregister(id, {}, 'internal'),
+    registerStrictly: (contact, call) => engine.registrar.register(contact, call, 'strict'),
+    replicasOf: (id) =>
+      contacts.held
+        .copiesOf(id)
+        .filter(isHostCopy)
+        .map((copy) => copy.contact.contact),
     knownContact: (id) => contacts.bestKnown(id)?.contact,
     isHolder: (id) =>
       engine.handoff !== undefined &&

@@ -28,9 +28,12 @@ describe('checkCall', () => {
 describe('checkRegister', () => {
   it('takes a ttlMs from ten seconds to an hour', () => {
     for (const ttlMs of [limits.registrationLeastMs, 15_000.5, limits.registrationMs])
-      expect(checkRegister({ ttlMs })).to.deep.equal({ ttlMs });
+      expect(checkRegister({ ttlMs }, false)).to.deep.equal({ ttlMs });
     for (const ttlMs of [9_999, 3_600_001, 0, -1, Number.NaN, '30s', null]) {
-      const { message } = expectThrowsCode(() => checkRegister({ ttlMs } as never), 'ERR_BAD_DURATION');
+      const { message } = expectThrowsCode(
+        () => checkRegister({ ttlMs } as never, false),
+        'ERR_BAD_DURATION',
+      );
       expect(message).to.contain('ttlMs: 10000..3600000 ms, got ');
     }
   });

@@ -29,7 +29,8 @@ export abstract class Scene<Played extends History = History, Host = never> {
     this.history = history;
     this.#print = print;
     const latencyMs = (random: () => number) => 2 + 6 * random();
-    this.group = new SimulatedGroup(history.seed, {}, { latencyMs, ...history.conditions });
+    const { cut: _cut, pause: _pause, slow: _slow, ...ofNetwork } = history.conditions ?? {};
+    this.group = new SimulatedGroup(history.seed, {}, { latencyMs, ...ofNetwork });
     this.runtime = this.group.runtime;
     this.network = this.group.network;
     this.#startedAt = this.now;

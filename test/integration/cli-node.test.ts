@@ -52,15 +52,47 @@ describe('disgover node', () => {
     expect(ended.stderr).to.match(/^ADDRESS_IN_USE: /);
   });
 
-  it('prints the address and the contacts of a node, and reports that no seed answers', async () => {
-    const node = new Command(['node', '--seed', 'tcp://127.0.0.1:1', '--register', '{"name": "printer"}']);
+  it('exits with an error if no other node stores its entity', async () => {
+    const ended = await run(
+      'node',
+      '--seed',
+      'tcp://127.0.0.1:1',
+      '--register',
+      '{"name": "printer"}',
+      '--timeout',
+      '1s',
+    );
+    expect(ended).to.include({ code: 75, stdout: '' });
+    expect(ended.stderr).to.match(/^UNCONFIRMED: .*"printer".*ECONNREFUSED/m);
+  });
+
+  it('exits with an error if its entity is refused', async () => {
+    const adding = (jobs: object) => [
+      '--arbiter',
+      'g-set:jobs',
+      '--register',
+      JSON.stringify({ name: 'done', data: { jobs } }),
+    ];
+    const first = await startNodeQuickly(...adding({ a: true }));
+    const ended = await run('node', '--seed', first.address, ...adding(['b']));
+    expect(ended).to.include({ code: 65, stdout: '' });
+    expect(ended.stderr).to.match(/^BAD_CONTACT: /m);
+  });
+
+  it('prints the entities of a node without seeds', async () => {
+    const node = new Command(['node', '--register', '{"name": "printer"}']);
+    await node.line();
+    expect(await node.line()).to.equal('registered cHJpbnRlcg== ("printer")');
+  });
+
+  it('prints the address of a node, and reports that no seed answers', async () => {
+    const node = new Command(['node', '--seed', 'tcp://127.0.0.1:1']);
     expect(await node.line()).to.match(
       /^node \S{28} listens: others join with --seed tcp:\/\/127\.0\.0\.1:\d+$/,
     );
-    expect(await node.line()).to.equal('registered cHJpbnRlcg== ("printer")');
     node.signal('SIGTERM');
     const { code, stdout, stderr } = await node.ended;
-    expect({ code, lines: stdout.split('\n').length - 1 }).to.deep.equal({ code: 0, lines: 2 });
+    expect({ code, lines: stdout.split('\n').length - 1 }).to.deep.equal({ code: 0, lines: 1 });
     expect(stderr).to.equal(
       'seed tcp://127.0.0.1:1: DIAL_FAILED: 127.0.0.1:1: ECONNREFUSED\n' +
         'no seed has responded: trying again\n',

@@ -29,6 +29,7 @@ const printed: Readonly<Record<string, readonly string[]>> = {
   ],
   'signed-contacts.ts': [
     'registered:        https://10.0.0.7',
+    'ERR_ID_KEY_MISMATCH',
     'claimed:           https://10.0.0.7',
     'withdrawn by it:   https://10.0.0.7',
     'changed:           https://10.0.0.8',

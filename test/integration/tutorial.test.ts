@@ -113,7 +113,7 @@ describe('the tutorial', () => {
 
   async function startShop(): Promise<[Program, Program, Program]> {
     save('server.mjs', block('cart-server'));
-    return [await startServer(1), await startServer(2), await startServer(3)];
+    return [...(await Promise.all([startServer(1), startServer(2)])), await startServer(3)];
   }
 
   it('finds a name from another process, and watches it move (steps 1 and 2)', async () => {

@@ -194,6 +194,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       deferred: flag,
       declined: indexes,
       takenOver: indexes,
+      notHeld: indexes,
       unsure: fc.constantFrom(...UNSURE),
       hasMore: flag,
       withdrewAll: flag,

@@ -67,7 +67,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
-    contacts: { held: { isDeclined } },
+    contacts: { held: { hostCountOf: () => 1, isDeclined } },
     registrar: { confirmsDigest: no, winners: { contactForPing: hosted }, answerAbout },
     relayService: { hosts: { sessionOf: nothing, ping: passOn }, finds: { run: findFor } },
     pingListeners: new Map(),

@@ -315,6 +315,8 @@ def frame(message, ending=NONE):
             flags.append((15, u32(message['untouchedMs'])))
         if 'setFull' in message:
             flags.append((16, b''.join(u16(index) for index in message['setFull'])))
+        if 'notHeld' in message:
+            flags.append((17, b''.join(u16(index) for index in message['notHeld'])))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -742,6 +744,7 @@ def frames():
         ('FIND-NODE that reads a large set', {**FIND, 'wanted': {**WANTED, 'readsLargeSet': True}}),
         ('NODES with a large set', {**NODES, 'exact': {'contact': padded(3073), 'ttlSeconds': 60}, 'copy': {'stamp': 0, 'ageMs': 0, 'isMerge': True, 'silence': 'none'}}),
         ('NODES whose sets have no room for two announced contacts', {**NODES, 'setFull': [0, 511]}),
+        ('NODES that has not stored two announced contacts', {**NODES, 'notHeld': [0, 511]}),
         ('NODES of a node that has just voted on a take-over', {**NODES, 'untouchedMs': 0}),
         ('PONG of the owner of a claim', {**PONG, 'contact': ACTOR, 'word': {**WORD, 'isOwner': True}}),
         ('HELLO with a quorum and a longest lease', {**HELLO, 'quorum': 3, 'maxLeaseMs': 1200000}),

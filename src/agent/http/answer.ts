@@ -140,6 +140,7 @@ const statuses: Partial<Readonly<Record<FaultCode, number>>> = {
   CONTROL_UNAVAILABLE: 503,
   TIMEOUT: 504,
   LOOKUP_TIMEOUT: 504,
+  UNCONFIRMED: 504,
 };
 
 export function statusOf(code: FaultCode): number {

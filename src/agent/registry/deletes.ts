@@ -1,5 +1,6 @@
 // Deletes an entity at any agent: its own record, and the rows of other hosts by tombstones.
 
+import { localViewOf } from '../../base/local-view.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
@@ -119,9 +120,9 @@ function isPrimary({ state }: Listing): boolean {
  */
 async function deleteByTakeOver(node: Disgover, rivals: Rivals, listing: Listing): Promise<void> {
   const { contact, id } = listing.contact;
-  await node.register(contact);
+  await localViewOf(node).register(contact);
   const isDropped = await rivals.dropped([listing]);
-  await node.unregister(id);
+  await localViewOf(node).unregister(id);
   if (!isDropped)
     throw new DisgoverError(
       'HOSTED_ELSEWHERE',

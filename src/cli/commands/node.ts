@@ -10,10 +10,13 @@ import {
   needsRoot,
   RUNNING_AS_ROOT,
 } from '../../agent/config/transports.js';
+import type { WriteOptions } from '../../base/call-options.js';
+import { parseDuration } from '../../base/duration.js';
+import { localViewOf } from '../../base/local-view.js';
 import { type Contact, Disgover, DisgoverError, type Logger } from '../../index.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
 import type { Context } from '../context.js';
-import { choiceFlag } from '../input/flags.js';
+import { choiceFlag, flag } from '../input/flags.js';
 import { groupKeys } from '../input/group-flags.js';
 import { optionsOfFlags } from '../input/group-options.js';
 import { addNodeFlags, type NodeFlags, nodeKeys } from '../input/node-flags.js';
@@ -26,11 +29,21 @@ const NOTES = `
 --register takes {"name": "printer", "data": {"room": 7}}, which others find with
 --name printer; or {"id": "cHJpbnRlcg==", "data": …} with any id. Without a name
 or an id, the id is random. Other properties belong to the arbiter.
+The command exits with an error if other nodes refuse an entity, or if none has
+stored it within --timeout. A node without seeds, or with --expect 1, may be alone.
 
 When the node is ready, it prints its address and the id of each entity. Notices
 on stderr report why seeds fail, when the node joins, and which nodes it refuses.
 Ctrl-C, SIGTERM and SIGHUP withdraw its registrations and stop it.
 `;
+
+/** A seed that has failed is tried again at least twice in this time. */
+const REGISTER_TIMEOUT_MS = 30_000;
+
+interface Flags extends NodeFlags {
+  readonly logLevel?: LogLevel;
+  readonly timeout?: number;
+}
 
 export function define(command: Command, context: Context): void {
   const { output, interruption } = context;
@@ -39,10 +52,15 @@ export function define(command: Command, context: Context): void {
     'write JSON lines of this level and above to stderr, instead of notices',
     LOG_LEVELS,
   );
-  addNodeFlags(command.addOption(logLevel))
+  const timeout = flag(
+    '--timeout <duration>',
+    'longest wait until another node has stored the entities (default: 30s)',
+    parseDuration,
+  );
+  addNodeFlags(command.addOption(logLevel).addOption(timeout))
     .description('Runs a node that responds to other nodes and hosts the entities given with --register.')
     .addHelpText('after', NOTES)
-    .action(async ({ logLevel, ...flags }: NodeFlags & { readonly logLevel?: LogLevel }) => {
+    .action(async ({ logLevel, timeout: timeoutMs = REGISTER_TIMEOUT_MS, ...flags }: Flags) => {
       checkClusterFlags(flags);
       const log = logLevel && (await import('../output/log.js')).logAt(logLevel);
       const notice = (text: string) => (log ? log.warn({}, text) : output.notice(text));
@@ -54,16 +72,11 @@ export function define(command: Command, context: Context): void {
       const node = await start(flags, context, log ?? notices.logger);
       if (log === undefined) notices.watch(node, flags.expect);
       try {
+        const joining = flags.cluster !== false && join(node, flags, interruption);
         const [registered] = await Promise.all([
-          registerAll(node, flags, interruption),
-          flags.cluster !== false && join(node, flags, interruption),
+          registerAll(node, flags, { signal: interruption, timeoutMs }),
+          Promise.resolve(joining).then(() => reportMissingPeers(node, flags, notice)),
         ]);
-        if (node.state === 'isolated') notice('no seed has responded: trying again');
-        if (node.state === 'alone' && flags.expect !== 1) {
-          notice(aloneText(node));
-          for (const { name, hint } of node.bootstrap.explain().sources)
-            if (hint !== undefined) notice(`source ${name}: ${hint}`);
-        }
         output.result(readinessOf(node, registered), ({ id, listen }) => [
           `node ${id} listens: others join with --seed ${listen}`,
           ...registered.map(({ id }) => `registered ${idText(id)}`),
@@ -100,8 +113,21 @@ function checkClusterFlags({ cluster = true, role, tag = [] }: NodeFlags): void 
   parsePairs(tag, '--tag');
 }
 
-function registerAll(node: Disgover, { register = [] }: NodeFlags, signal: AbortSignal): Promise<Contact[]> {
-  return Promise.all(register.map((contact) => node.register(contact, { signal })));
+function reportMissingPeers(node: Disgover, { expect }: NodeFlags, notice: (text: string) => void): void {
+  if (node.state === 'isolated') notice('no seed has responded: trying again');
+  if (node.state !== 'alone' || expect === 1) return;
+  notice(aloneText(node));
+  for (const { name, hint } of node.bootstrap.explain().sources)
+    if (hint !== undefined) notice(`source ${name}: ${hint}`);
+}
+
+async function registerAll(
+  node: Disgover,
+  { register = [] }: NodeFlags,
+  call: WriteOptions,
+): Promise<Contact[]> {
+  call.signal?.throwIfAborted();
+  return Promise.all(register.map((contact) => localViewOf(node).registerStrictly(contact, call)));
 }
 
 /** Imports the cluster here, so that `--no-cluster` does not load it. */

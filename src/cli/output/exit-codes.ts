@@ -54,6 +54,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'BAD_CONTACT',
     'CLAIM_OF_SET',
     'BAD_ID',
+    'NAME_WITHOUT_ID',
     'BAD_JSON',
     'BAD_ENCODING',
     'NOT_SERIALIZABLE',
@@ -159,6 +160,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
   timeout: [
     'TIMEOUT',
     'LOOKUP_TIMEOUT',
+    'UNCONFIRMED',
     'HANDSHAKE_TIMEOUT',
     'CLAIM_UNDECIDED',
     'BUSY',

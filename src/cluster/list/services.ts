@@ -74,7 +74,7 @@ export interface ChangedOptions {
   readonly signal?: AbortSignal;
 }
 
-const REGISTER = ['data', 'name', 'id', 'ttlMs', 'signal'] satisfies (keyof ServiceOptions)[];
+const REGISTER = ['data', 'name', 'id', 'ttlMs', 'timeoutMs', 'signal'] satisfies (keyof ServiceOptions)[];
 const CHANGED = ['name', 'signal'] satisfies (keyof ChangedOptions)[];
 const WAIT = ['min', 'signal', 'timeoutMs'] satisfies (keyof WaitOptions)[];
 

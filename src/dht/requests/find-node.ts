@@ -31,7 +31,7 @@ export type FindNodeDeps = ClosestNodesDeps &
   BridgeHandlerDeps & {
     readonly routing: Pick<Routing, 'hasNodeOutside'>;
     readonly peers: Pick<Peers, 'isUnreachedJoiner'>;
-    readonly contacts: { readonly held: Pick<HeldContacts, 'isDeclined'> };
+    readonly contacts: { readonly held: Pick<HeldContacts, 'isDeclined' | 'hostCountOf'> };
     readonly holder: Pick<Holder, 'isTakenOver' | 'hasDialBackFailed' | 'isDialingBack'>;
     readonly handoff: Pick<Handoff, 'settledNodesNear'> & {
       readonly reconciler: Pick<Handoff['reconciler'], 'onNodeJoined'>;
@@ -86,15 +86,23 @@ function nodesOf(
   const { exact, conflicts, setFull } = abridgeSets({ exact: value, conflicts: before }, request, deps);
   const declined = indexesOf(announced, (contact) => contacts.held.isDeclined(contact));
   const takenOver = indexesOf(announced, (contact) => holder.isTakenOver(contact, session, request));
+  const dialBackFailed = holder.hasDialBackFailed(session) || deps.peers.isUnreachedJoiner(request, session);
+  const isVerifying = announced.length > 0 && holder.isDialingBack(session);
+  const notHeld =
+    isVerifying || dialBackFailed
+      ? []
+      : indexesOf(
+          announced,
+          (contact) => contacts.held.hostCountOf(contact.id) === 0 && !contacts.held.isDeclined(contact),
+        );
   const exactBytes =
     exact === undefined ? 0 : exact.contact.bytes.length + limits.envelopeBytes + limits.idBytes;
   const votes = reserved?.map((reserve) => reservations.vote(reserve, session));
   const partsBytes =
-    2 * (declined.length + takenOver.length + (setFull?.length ?? 0)) +
+    2 * (declined.length + takenOver.length + notHeld.length + (setFull?.length ?? 0)) +
     (votes === undefined ? 0 : limits.partsBytes);
   const room = { bytes: limits.frameBytes - limits.envelopeBytes - exactBytes - partsBytes };
   const knowsOutOfReach = 'id' in target && routing.hasNodeOutside(reach);
-  const dialBackFailed = holder.hasDialBackFailed(session) || deps.peers.isUnreachedJoiner(request, session);
   const isChanging = unsure === 'joining' || unsure === 'closing';
   return {
     type: 'nodes',
@@ -104,9 +112,10 @@ function nodesOf(
     ...(exact && { exact: { contact: exact.contact, ttlSeconds: secondsOf(exact) }, copy: exact.facts }),
     ...(knowsOutOfReach && { knowsOutOfReach }),
     ...(dialBackFailed && { dialBackFailed }),
-    ...((deferred || (announced.length > 0 && holder.isDialingBack(session))) && { deferred: true }),
+    ...((deferred || isVerifying) && { deferred: true }),
     ...(declined.length > 0 && { declined }),
     ...(setFull && { setFull }),
+    ...(notHeld.length > 0 && { notHeld }),
     ...(takenOver.length > 0 && { takenOver }),
     ...(votes && { votes }),
     ...(subscription !== undefined && { subscription }),

@@ -207,8 +207,8 @@ export class ScenarioNetwork {
     state.given.set(id, given);
     state.entities.add(id);
     const registered = await node.register(given, options).catch((error) => {
-      // If the host went down during the call, it keeps the entity for its restart.
-      if (state.node === node) {
+      // If the host went down during the call, it keeps the entity for its restart. An unconfirmed one stays registered.
+      if (state.node === node && error?.code !== 'ERR_UNCONFIRMED') {
         state.given.delete(id);
         state.entities.delete(id);
       }

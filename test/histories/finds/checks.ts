@@ -141,7 +141,7 @@ export function checkRejection(
   const { timeline } = scene;
   // Client-only nodes hold nothing, so the last listening node is alone. Without `expect: 1`, it must not report a miss.
   const isAlone = timeline.up.every((one) => one === machine || one.isClientOnly);
-  if (isAlone && error.code === 'ERR_NO_NODES') scene.trace(machine, text);
+  if (isAlone && ['ERR_NO_NODES', 'ERR_UNCONFIRMED'].includes(error.code)) scene.trace(machine, text);
   else if (timeline.isCalm(from) || (call.startsWith('find') && timeline.lacksOnlyOne(machine, from)))
     scene.fail('rejection', machine, text);
   else scene.trace(machine, text);

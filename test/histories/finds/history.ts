@@ -52,6 +52,8 @@ export interface FindHistory extends History<Kind> {
   readonly hasBulk: boolean;
   /** Whether the arbiter is one rule of `byPrefix`, beside signed names. */
   readonly isPrefixed?: boolean;
+  /** Whether half of the nodes have the option `strict`. */
+  readonly hasStrictNodes?: boolean;
 }
 
 export const names = ['db', 'api', 'job', 'cart'];
@@ -118,6 +120,7 @@ function variantOf(seed: number, weights: Partial<Record<Variant, number>>): Fin
   return {
     ...history,
     steps: withReports(seed, steps),
+    hasStrictNodes: true,
     isPrefixed: variant === 'prefixed',
     ...(choose([false, true]) && history.k === 20 && !history.replicas && { replicas: choose([4, 5]) }),
   };

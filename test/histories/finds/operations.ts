@@ -7,6 +7,7 @@ import { checkRegistered, checkRejection, find } from './checks.js';
 import { BULK, names, type Operation } from './history.js';
 import { FIRST_BATCH, isBatch, MAX_BATCHES } from './large-sets.js';
 import { type Entry, isSet, SLACK_MS } from './model.js';
+import { checkStored, checkWithdrawn } from './receipts.js';
 import type { FindScene, Registration } from './scene.js';
 import type { Machine } from './timeline.js';
 
@@ -62,6 +63,7 @@ export function registering(
     });
     if (entry === next) scene.entriesOf(name).push(entry);
     entry.ttlMs = Math.max(entry.ttlMs, ttlMs);
+    const { calledAt } = entry;
     entry.calledAt = Infinity;
     scene.wroteAt = from;
     scene.registrations.add(registration);
@@ -70,15 +72,27 @@ export function registering(
     for (let i = 0; i < BULK && scene.history.hasBulk; i++)
       host.node.register({ name: `${i} of ${host.slot}`, ...kit.fieldsOf(value, rank) }).catch(() => {});
     if (scene.history.isPrefixed) host.node.register({ name: `signed/${host.slot}` }).catch(() => {});
-    const result = await host.node
-      .register(given, { ttlMs })
-      .catch((error) => checkRejection(scene, host, `register ${name}`, from, error));
+    let code: string | undefined;
+    const isOutdated = scene.isStrict(host) && entry !== next;
+    const result = await host.node.register(given, { ttlMs }).catch((error) => {
+      code = error.code;
+      if (!isOutdated || code !== 'ERR_SUPERSEDED')
+        checkRejection(scene, host, `register ${name}`, from, error);
+    });
     if (host.stoppedAt <= scene.now) return;
     registration.isBusy = false;
     entry.calledAt = scene.wroteAt = scene.now;
+    if (isOutdated && result) scene.fail('an outdated update resolves', host, `${name} ${value}`);
+    // A strict node undoes an update that is refused.
+    if (old !== undefined && scene.isStrict(host) && !result && code !== 'ERR_UNCONFIRMED') {
+      if (entry === old) entry.calledAt = calledAt;
+      else end(scene, entry);
+      registration.entry = old;
+      return;
+    }
     if (old !== undefined && old !== entry) end(scene, old);
-    // A failed call undoes a new registration, and keeps a changed one.
-    if (!result && old === undefined) {
+    // A failed call undoes a new registration, and keeps a changed or unconfirmed one.
+    if (!result && old === undefined && code !== 'ERR_UNCONFIRMED') {
       scene.registrations.delete(registration);
       return end(scene, entry);
     }
@@ -86,6 +100,7 @@ export function registering(
     if (!result) return;
     registration.lastCall = { given, result };
     scene.note(host, `register ${name} ${value} gives ${kit.valuesOf(result)}, rank ${kit.rankOf(result)}`);
+    checkStored(scene, name, entry, from);
     checkRegistered(scene, name, entry, from, result);
   }
   return (host) => scene.call(host, `register ${name}`, () => register(host));
@@ -124,6 +139,7 @@ function unregister(scene: FindScene, registration: Registration, by: Argument):
       if (by === 'given object' && !hasRival(scene, registration, entry.rank))
         scene.fail('unregister refuses the registered object', host, `${name} ${entry.values}`);
     } else {
+      if (hasEnded) checkWithdrawn(scene, name, entry, from);
       entry.endedAt = from;
       scene.registrations.delete(registration);
     }

@@ -78,6 +78,11 @@ export class FindScene extends Scene<FindHistory, Machine> {
     return value;
   }
 
+  isStrict(place: Place): boolean {
+    const { hasStrictNodes = false, seed } = this.history;
+    return hasStrictNodes && this.buildOf(place) === current && (place.slot + seed) % 4 < 2;
+  }
+
   buildOf(_place: Place): Build {
     return current;
   }
@@ -118,7 +123,7 @@ export class FindScene extends Scene<FindHistory, Machine> {
   }
 
   #optionsOf(machine: Machine): Partial<DisgoverOptions> {
-    const options = this.#kitOptionsOf(machine);
+    const options = { ...this.#kitOptionsOf(machine), ...(this.isStrict(machine) && { strict: true }) };
     return this.history.isPrefixed ? { ...options, ...besideSignedNames(names, options) } : options;
   }
 

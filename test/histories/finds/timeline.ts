@@ -1,7 +1,7 @@
 // The processes of a history and their network. It records each fault, and tells from that which promises hold.
 
 import { createHash } from 'node:crypto';
-import { type Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
+import { type Contact, type Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
 import type { HostProcess } from '../../support/host-process.js';
 import { canDial } from '../../support/mixed-nodes.js';
 import { renamed } from '../../support/renamed.js';
@@ -35,6 +35,8 @@ export interface Machine extends Place {
   readonly process: HostProcess;
   /** Set when the node has started. */
   node: Disgover;
+  /** The processes that have been in its routing table. */
+  readonly peers: Set<Machine>;
   startedAt: number;
   stoppedAt: number;
   hasEnded?: boolean;
@@ -101,7 +103,16 @@ export class Timeline {
     const { slot, address: host, key, transports, isClientOnly } = place;
     const process = group.processOf(host);
     const times = { startedAt: Infinity, stoppedAt: Infinity };
-    const machine = { slot, address: host, key, transports, isClientOnly, process, ...times } as Machine;
+    const machine = {
+      slot,
+      address: host,
+      key,
+      transports,
+      isClientOnly,
+      process,
+      peers: new Set(),
+      ...times,
+    } as Machine;
     const [type = ''] = transports;
     this.machines.push(machine);
     this.disturb(this.isSeed(place) ? 'upheaval' : 'start');
@@ -123,6 +134,14 @@ export class Timeline {
       ...optionsOf(machine),
     });
     machine.startedAt = this.now;
+    const meet = ({ transport }: Contact) => {
+      const peer = this.machines.findLast(({ address }) => address === [transport].flat()[0]?.host);
+      if (peer !== undefined) machine.peers.add(peer);
+    };
+    if (this.#history.hasStrictNodes) {
+      machine.node.routing.contacts().forEach(meet);
+      machine.node.on('nodeAdded', ({ contact }) => meet(contact));
+    }
     if (this.now - began > 1_000) this.disturb('start');
     return machine;
   }

@@ -12,6 +12,7 @@ export async function withThreeNodes(
   const start = async () => {
     const node = await Disgover.start({
       ...options,
+      strict: true,
       transport: tcp(),
       seeds: nodes.map(({ contact }) => contact),
     });

@@ -36,6 +36,8 @@ export interface Caller extends Waiter {
   onDone(): void;
 }
 
+export const NO_CALLER: Caller = { onDone() {}, onAbort() {} };
+
 /** The calls that wait for one id. Most ids have none, and `undefined` saves up to a million empty arrays. */
 type Callers = Caller[] | undefined;
 

@@ -25,6 +25,8 @@ export interface AnnouncerDeps {
     'isShareable' | 'announce' | 'announceMany' | 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'
   >;
   readonly registrations: Pick<LocalRegistrations, 'has' | 'get' | 'lifetimeMs'>;
+  /** Called when a withdrawal needs no further retry, or has had its last. */
+  readonly onWithdrawalEnded?: (id: ContactId) => void;
 }
 
 /** The progress of a closing node that withdraws all its registrations. */
@@ -134,6 +136,12 @@ export class Announcer {
     const withdrawal = this.#shutdown.withdrawalOf(registration);
     if (withdrawal !== undefined) this.#withdrawals.set(id, withdrawal);
     return withdrawal;
+  }
+
+  /** Sends the id's contact or withdrawal again, then calls `caller.onDone`. */
+  resend(id: ContactId, caller: Caller): void {
+    if (this.#deps.registrations.has(id)) this.announce(id, caller);
+    else this.withdraw(id, this.#withdrawals.get(id), caller);
   }
 
   republish(id: ContactId): void {
@@ -270,6 +278,7 @@ export class Announcer {
     }
     this.#schedule.delete(id);
     this.#withdrawals.delete(id);
+    this.#deps.onWithdrawalEnded?.(id);
     if (this.#shutdown !== undefined) this.#advanceShutdown(this.#shutdown, id, ackLevel);
   }
 

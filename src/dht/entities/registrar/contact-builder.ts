@@ -1,7 +1,7 @@
 // Builds a contact from the application's fields, this node's address, and the arbiter's version fields.
 
 import type { Contact, GivenContact } from '../../../base/contracts/contact.js';
-import { DisgoverError, Refusal } from '../../../base/errors.js';
+import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../../base/id/contact-id.js';
 import { idOfName, looksLikeName } from '../../../base/id/name.js';
 import { misplacedAddress } from '../../../base/misplaced-address.js';
@@ -25,6 +25,20 @@ const MISPLACED_OPTIONS = [
   { field: 'check', advice: 'only an agent runs checks: register(contact, { check }) of AgentClient' },
   { field: 'standby', advice: 'only an agent keeps standbys: register(contact, { standby }) of AgentClient' },
 ] as const;
+
+/** The fields that a contact with a random id is expected to have. Any other may be a misspelled `name` or `id`. */
+const FIELDS_WITHOUT_ID = [
+  'id',
+  'data',
+  'transport',
+  'service',
+  'vectorClock',
+  ...MISPLACED_OPTIONS.map(({ field }) => field),
+];
+
+const DROPPED_UPDATE =
+  "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
+  'leave out any old version, or unregister(id) first. A set without leases only grows';
 
 export class ContactBuilder {
   readonly #deps: RegistrarDeps;
@@ -182,16 +196,23 @@ export class ContactBuilder {
 
   /** Warns if we have just registered `update`, but the arbiter has kept the content of our `previous` registration. */
   warnIfDropped(update: EncodedContact, previous: EncodedContact): void {
-    if (!this.#isDropped(update, previous)) return;
-    const detail =
-      "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
-      'leave out any old version, or unregister(id) first. A set without leases only grows';
-    this.#deps.reports.warn(new DisgoverError('SUPERSEDED', detail));
+    const { contacts, reports } = this.#deps;
+    if (this.#isDropped(update, previous, contacts.registrations.get(update.id)))
+      reports.warn(new DisgoverError('SUPERSEDED', DROPPED_UPDATE));
   }
 
-  #isDropped(update: EncodedContact, previous: EncodedContact): boolean {
+  /** The same check before `update` is registered. @throws `ERR_SUPERSEDED`. */
+  throwIfDropped(update: EncodedContact, previous: EncodedContact): void {
+    const { arbitration } = this.#deps;
+    if (arbitration.isLeasedSet(update) || arbitration.isLeasedSet(previous)) return;
+    const result = arbitration.decide(previous, update);
+    if (result !== update && arbitration.hasNoRoomFor(result, update))
+      throw new DisgoverError('SET_FULL', "this host's earlier elements leave no room for the new ones");
+    if (this.#isDropped(update, previous, result)) throw new DisgoverError('SUPERSEDED', DROPPED_UPDATE);
+  }
+
+  #isDropped(update: EncodedContact, previous: EncodedContact, result: EncodedContact | undefined): boolean {
     const { contacts, arbitration } = this.#deps;
-    const result = contacts.registrations.get(update.id);
     if (result === undefined || result.equals(update)) return false;
     if (!arbitration.isKnownToMerge(update)) return result.equals(previous);
     // A full set has its own warning.
@@ -253,18 +274,19 @@ export class ContactBuilder {
   }
 
   /**
-   * Derives an id from the name, or picks a random id. An invalid name only causes a warning, because the
-   * application may be using `name` as an ordinary field.
+   * Derives an id from the name, or picks a random id. Without `strict`, an invalid or misspelled name only causes
+   * a warning, because the application may be using it as an ordinary field.
    */
   #idFor(input: GivenContact): ContactId {
-    if (!Object.hasOwn(input, 'name')) return this.#randomId();
     const name = nameIn(input);
     const id = name === undefined ? undefined : idOfName(name);
     if (id !== undefined) return id;
-    const expected = name === undefined ? 'a string' : '1 to 255 bytes of UTF-8';
-    this.#deps.reports.warn(
-      new DisgoverError('NAME_WITHOUT_ID', `a name must be ${expected}: the id is random`),
-    );
+    const { reports, options } = this.#deps;
+    const mistake = whyNoName(input);
+    if (mistake !== undefined)
+      reports.rejectOrWarn(
+        new DisgoverError('NAME_WITHOUT_ID', options.strict ? mistake : `${mistake}: the id is random`),
+      );
     return this.#randomId();
   }
 
@@ -297,6 +319,17 @@ export class ContactBuilder {
       });
     throw DisgoverError.from(encoded);
   }
+}
+
+/** Why a contact that gets a random id seems to be meant to have a name, if it does. */
+function whyNoName(input: GivenContact): string | undefined {
+  if (Object.hasOwn(input, 'name'))
+    return `a name must be ${nameIn(input) === undefined ? 'a string' : '1 to 255 bytes of UTF-8'}`;
+  const unknown = Object.keys(input).find((field) => !FIELDS_WITHOUT_ID.includes(field));
+  return (
+    unknown &&
+    `a contact has the field ${quote(unknown)}, but no name or id (give it one, or move the field into data)`
+  );
 }
 
 /** Whether `input` has fields besides its id and data, and all of them have the same values in `original`. */

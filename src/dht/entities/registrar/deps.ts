@@ -1,5 +1,7 @@
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Bridges } from '../../kademlia/bridges/bridges.js';
+import type { Bootstrap } from '../../kademlia/join/bootstrap.js';
+import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import type { HostCopy } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import type { ClaimHooks } from '../hooks.js';
@@ -13,6 +15,8 @@ export interface OwnShares {
 /** The parts of the node that the registrar uses. `Engine` creates the required ones before the registrar. */
 export interface RegistrarDeps extends NodeDeps {
   readonly bridges: Bridges;
+  readonly bootstrap: Pick<Bootstrap, 'state' | 'wasJoined' | 'isGuest' | 'hasOtherSeeds' | 'seedSummary'>;
+  readonly quorum: Pick<Quorum, 'isAlone'>;
   readonly selfLookup: { runNow(): Promise<void> };
   readonly notices: { notifyLoser(rival: HostCopy): void };
   readonly handoff?: { readonly shareSender: OwnShares } | undefined;

@@ -10,10 +10,11 @@
 // element only if a host did not see it full: it raced with others beyond the set's margin, reached no holder, or runs a
 // release up to 0.7. The holders then tell the element's host (`contacts/replicas.ts`).
 
-import { Refusal } from '../../../base/errors.js';
+import { DisgoverError, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { lacksAddressType } from '../../contact-input.js';
 import type { RegistrarDeps } from './deps.js';
 import type { Winners } from './winners.js';
 
@@ -29,6 +30,20 @@ export class Preflight {
   /** Whether the contact adds to a set without leases, which must be read first. */
   isAddition(contact: EncodedContact): boolean {
     return this.#deps.arbitration.isGrowOnlySet(contact);
+  }
+
+  /**
+   * A host that registers a set with leases as it has found it keeps the other hosts' elements alive. Leaving those out is no
+   * cure: an element that another host has too may be that of our own predecessor. Only a contact from a node has a `transport`.
+   * @throws `ERR_BAD_CONTACT` at a strict node.
+   */
+  checkNoWriteBack(given: object, input: EncodedContact): void {
+    const { arbitration, reports } = this.#deps;
+    if (!Object.hasOwn(given, 'transport') || lacksAddressType(given) || !arbitration.isLeasedSet(input))
+      return;
+    const detail =
+      "a set with leases is registered as it was found, so other hosts' elements would outlast them: register { name, data } with only this host's elements";
+    reports.rejectOrWarn(new DisgoverError('BAD_CONTACT', detail));
   }
 
   /** The holders' set, if there is one and they respond. Never rejects. */

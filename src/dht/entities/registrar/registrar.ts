@@ -20,10 +20,10 @@
 // of it when it next asks the host to confirm its replica.
 //
 // When it does not hold: a host that has crashed or is cut off cannot update its replicas, so they can remain
-// until they expire. `register` also resolves if no holder was reached, and retries in the background. It
+// until they expire. `writes.ts` tells a call whether any holder has stored its change. `register`
 // does not keep other hosts from registering the id; `claim/claims.ts` describes single ownership.
 
-import type { RegisterOptions } from '../../../base/call-options.js';
+import type { RegisterOptions, WriteOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
 import { DisgoverError, RequestRefused } from '../../../base/errors.js';
 import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
@@ -45,6 +45,7 @@ import { Overlaps } from './calls/overlaps.js';
 import { type ClaimSettings, RegisterCall } from './calls/register-call.js';
 import { SignedRegisterCall } from './calls/signed-register-call.js';
 import { UnregisterCall } from './calls/unregister-call.js';
+import type { WriteMode } from './calls/write-call.js';
 import { ContactBuilder } from './contact-builder.js';
 import type { RegistrarDeps } from './deps.js';
 import { Preflight } from './preflight.js';
@@ -54,10 +55,13 @@ import { RepublishTriggers } from './republish-triggers.js';
 import { SignedNames } from './signed-names.js';
 import { ExactVersions } from './versions.js';
 import { Winners } from './winners.js';
+import { Writes } from './writes.js';
 
 export class Registrar {
   readonly versions: ExactVersions;
   readonly winners: Winners;
+  /** The mode of the application's calls. */
+  readonly mode: WriteMode;
   readonly triggers: RepublishTriggers;
   readonly #node: RegistrarDeps;
   readonly #deps: CallDeps;
@@ -91,13 +95,22 @@ export class Registrar {
         if (!isRelayedOnly(contact) && !self.canDial(contact)) announcer.republishThrottled(contact.id);
       },
     });
-    const publisher = new Publisher(node, { relays, relayed, winners, overlaps });
-    const announcer = new Announcer({ runtime, alarms, publisher, registrations });
+    const writes = new Writes(node, (id) => announcer.pendingWithdrawal(id));
+    const publisher = new Publisher(node, { relays, relayed, winners, overlaps, writes });
+    const onWithdrawalEnded = (id: ContactId) => writes.onWithdrawalEnded(id);
+    const announcer: Announcer = new Announcer({
+      runtime,
+      alarms,
+      publisher,
+      registrations,
+      onWithdrawalEnded,
+    });
     const calls = new CallQueue(runtime);
     const signedNames = new SignedNames(node, builder, winners);
     const preflight = new Preflight(node, winners);
     const parts = { preflight, relays, builder, relayed, announcer, overlaps, winners, calls, signedNames };
-    this.#deps = { self, contacts, reports, ...parts };
+    this.#deps = { self, contacts, reports, alarms, writes, ...parts };
+    this.mode = options.strict ? 'strict' : 'lenient';
     this.winners = winners;
     this.#publisher = publisher;
     this.#startedAt = runtime.now();
@@ -118,11 +131,16 @@ export class Registrar {
   }
 
   /** Resolves to the current contact of the id. @throws as `Disgover.register`. */
-  register(contact: unknown, options: RegisterOptions, claimSettings?: ClaimSettings): Promise<Contact> {
+  register(
+    contact: unknown,
+    options: RegisterOptions,
+    mode: WriteMode,
+    claimSettings?: ClaimSettings,
+  ): Promise<Contact> {
     // A claim finds the id's owner itself, and also handles a refusal itself.
     const mayMeetOtherKey = this.#node.admission !== undefined && claimSettings === undefined;
     const Call = mayMeetOtherKey ? SignedRegisterCall : RegisterCall;
-    return this.#deps.calls.start(new Call(this.#deps, contact, options, claimSettings));
+    return this.#deps.calls.start(new Call(this.#deps, contact, options, mode, claimSettings));
   }
 
   /** Validates and encodes the argument of `register`. @throws as `ContactBuilder.read`. */
@@ -131,8 +149,8 @@ export class Registrar {
   }
 
   /** Resolves to false if a newer version than `contact` is known. @throws as `Disgover.unregister`. */
-  unregister(contact: unknown, signal: AbortSignal | undefined): Promise<boolean> {
-    return this.#deps.calls.start(new UnregisterCall(this.#deps, contact, signal));
+  unregister(contact: unknown, options: WriteOptions, mode: WriteMode): Promise<boolean> {
+    return this.#deps.calls.start(new UnregisterCall(this.#deps, contact, options, mode));
   }
 
   /**
@@ -143,8 +161,9 @@ export class Registrar {
    */
   withdrawAll(notifiesHolders: boolean, patience: Patience): Promise<void> | undefined {
     const { contacts } = this.#node;
-    const { calls, announcer, builder } = this.#deps;
-    calls.closeError = new DisgoverError('CLOSED', 'the node is closed');
+    const { calls, announcer, builder, writes } = this.#deps;
+    calls.close(new DisgoverError('CLOSED', 'the node is closed'));
+    writes.close(notifiesHolders);
     const released = contacts.releaseAll();
     if (notifiesHolders) this.#publisher.isWithdrawingAll = true;
     else released.clear();

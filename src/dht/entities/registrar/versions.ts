@@ -8,14 +8,13 @@ import type { PackedContact, Versions } from '../../../base/contracts/extension.
 import { DisgoverError, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Caller } from './announce-queue.js';
+import { NO_CALLER } from './announce-queue.js';
 import type { CallDeps } from './calls/call.js';
-import { registerVersion } from './calls/register-call.js';
+import { registerExactly } from './calls/register-call.js';
 import { endRegistration } from './calls/unregister-call.js';
 import type { RegistrarDeps } from './deps.js';
 
 const ignore = () => {};
-const NO_CALLER: Caller = { onDone: ignore, onAbort: ignore };
 
 export class ExactVersions implements Versions, IdRules {
   readonly #deps: CallDeps;
@@ -114,19 +113,7 @@ export class ExactVersions implements Versions, IdRules {
 
   /** Registers and announces exactly this version. Calls `onDone` afterwards, even if the announce is aborted. */
   publish(packed: PackedContact, onDone: () => void = ignore): void {
-    const { contacts, builder } = this.#deps;
-    const contact = encodedOf(packed);
-    // Replace the registration directly, because the arbiter might otherwise keep the previous version.
-    contacts.replaceRegistration(contact);
-    contacts.reinstate(contact.id); // forgets any contact that had beaten ours
-    registerVersion(this.#deps, contact, {
-      get input() {
-        return builder.read(contact.contact);
-      },
-      lifetimeSeconds: contact.lifetimeSeconds,
-      onDone,
-      onAbort: () => onDone(),
-    });
+    registerExactly(this.#deps, encodedOf(packed), { onDone, onAbort: () => onDone() });
   }
 
   reinstate(id: ContactId): void {

@@ -3,13 +3,14 @@
 // Unregistering the id ends the ownership. Both the ownership and the registration end when a running host
 // supersedes the contact, when holders report a takeover, or when the lease expires.
 
-import type { ClaimOptions, RegisterOptions } from '../../../base/call-options.js';
+import { type ClaimOptions, checkWrite, type WriteOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
 import { DisgoverError, type FaultCode } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { quoteId } from '../../../base/id/name.js';
 import { limits } from '../../../base/limits.js';
 import { microtask } from '../../../base/microtask.js';
+import { warnOfUnknownOptions } from '../../../base/process-warnings.js';
 import { type Abortable, abortable, onAbort } from '../../../base/runtime/abort.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
@@ -19,8 +20,9 @@ import type { Displacement } from '../../arbitration/conflict.js';
 import { isActor } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { ClaimSettings } from '../../entities/registrar/calls/register-call.js';
+import type { WriteMode } from '../../entities/registrar/calls/write-call.js';
 import type { Receipt } from '../../entities/registrar/publish/acks.js';
-import type { ExactVersions } from '../../entities/registrar/versions.js';
+import type { Registrar } from '../../entities/registrar/registrar.js';
 import { Acquisition, type AcquisitionDeps, type Win } from './acquisition.js';
 import type { FormerOwners } from './former-owners.js';
 import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
@@ -47,6 +49,7 @@ export interface ClaimResult<Owner extends Contact = Contact> {
    * @throws DisgoverError `ERR_CLAIM_LOST` unless this claim owns the id; `ERR_SUPERSEDED` if the arbiter keeps
    * the present data; `ERR_CLOSED`; any error of `register`.
    */
+  update(this: void, data: Owner['data'], options: WriteOptions): Promise<Owner>;
   update(this: void, data: Owner['data']): Promise<Owner>;
   /** Gives the id up, and aborts `lost`. Resolves to false, and changes nothing, unless this claim owns the id. */
   release(this: void): Promise<boolean>;
@@ -56,11 +59,7 @@ export type OwnershipsDeps = LeasesDeps &
   AcquisitionDeps &
   Pick<NodeDeps, 'contacts' | 'admission' | 'arbitration'> & {
     readonly formerOwners: Pick<FormerOwners, 'onTakeOver' | 'retire'>;
-    readonly registrar: {
-      readonly versions: Pick<ExactVersions, 'next'>;
-      register(contact: unknown, options: RegisterOptions, settings: ClaimSettings): Promise<Contact>;
-      unregister(id: ContactId, signal: undefined): Promise<boolean>;
-    };
+    readonly registrar: Pick<Registrar, 'versions' | 'mode' | 'register' | 'unregister'>;
   };
 
 /** A claim's result, or a promise to wait for before trying again. */
@@ -103,6 +102,8 @@ const FATAL_REFUSALS: ReadonlySet<FaultCode> = new Set([
 
 /** How long other nodes usually need to notice an unresponsive owner, and to wait for it. */
 const TAKEOVER_MS = 2 * limits.claimDeadMs;
+
+const UPDATE_OPTIONS = ['signal', 'timeoutMs'];
 
 const RETRY: Outcome = { retryAfter: Promise.resolve() };
 
@@ -179,7 +180,8 @@ export class Ownerships {
     };
     return this.#establish(claimedContact, ownership, signal, {
       acquisition,
-      announce: () => registrar.register(claimedContact, ttlMs === undefined ? {} : { ttlMs }, settings),
+      announce: () =>
+        registrar.register(claimedContact, ttlMs === undefined ? {} : { ttlMs }, 'internal', settings),
       giveUp: async () => this.#endAndUnregister(id, 'unregistered'),
     });
   }
@@ -225,7 +227,7 @@ export class Ownerships {
     if (ownership === undefined) return RETRY;
     return this.#establish(ownContact, ownership, signal, {
       acquisition: new Acquisition(this.#deps, undefined),
-      announce: () => this.#update(id, ownership, contact.data, leaseMs),
+      announce: () => this.#update(id, ownership, contact.data, { mode: 'internal', leaseMs }),
       // Keep the registration, because the application created it with `register`.
       giveUp: async () => this.#end(id, 'unregistered'),
     });
@@ -343,9 +345,16 @@ export class Ownerships {
   ): ClaimResult {
     const { id } = contact;
     // Check the lease on each call. After a pause of this process, a call can come before the lease's timer.
-    const update = (data: unknown) => {
+    const update = async (data: unknown, options?: unknown) => {
+      const { mode } = this.#deps.registrar;
+      // Without `strict`, `update` may be used as a callback, whose second argument can be anything.
+      const hasOptions =
+        mode === 'strict' ? options !== undefined : UPDATE_OPTIONS.some((name) => name in Object(options));
+      const given = hasOptions ? checkWrite('update', options as WriteOptions, mode === 'strict') : {};
+      if (!hasOptions) warnOfUnknownOptions('update', options, UPDATE_OPTIONS);
+      given.signal?.throwIfAborted();
       this.leases.renewOrExpireIfDue();
-      return this.#update(id, claim, data);
+      return this.#update(id, claim, data, { ...given, mode });
     };
     const stillOwns = () => {
       const ownership = this.#ownerships.get(id);
@@ -376,17 +385,21 @@ export class Ownerships {
     id: ContactId,
     claim: Pick<Ownership, 'signal'>,
     data: unknown,
-    leaseMs?: number,
+    {
+      mode,
+      leaseMs,
+      ...options
+    }: WriteOptions & { readonly mode: WriteMode; readonly leaseMs?: number | undefined },
   ): Promise<Contact> {
     const { registrar, contacts } = this.#deps;
     const ownedContactOrThrow = () => this.#ownedContactOrThrow(id, claim);
     const oldContact = ownedContactOrThrow();
     const ttlMs = contacts.registrations.lifetimeMs(id);
-    await registrar.register(
-      { id, data },
-      { ttlMs },
-      { keepsStamp: true, leaseMs, assertMayChange: ownedContactOrThrow },
-    );
+    await registrar.register({ id, data }, { ...options, ttlMs }, mode, {
+      keepsStamp: true,
+      leaseMs,
+      assertMayChange: ownedContactOrThrow,
+    });
     const currentContact = parseUncached(ownedContactOrThrow()) as Contact;
     const isUnchanged = ownedContactOrThrow().equals(oldContact);
     if (isUnchanged && !isSameJson(currentContact.data, data))
@@ -479,7 +492,7 @@ export class Ownerships {
 
   /** Resolves when the withdrawal is sent or the node has closed. */
   #unregister(id: ContactId): Promise<unknown> {
-    return this.#deps.registrar.unregister(id, undefined).catch(() => {});
+    return this.#deps.registrar.unregister(id, {}, 'internal').catch(() => {});
   }
 
   /** Ends the ownership and aborts its `lost` signal, but keeps the registration. */

@@ -79,6 +79,11 @@ export class Bootstrap implements BootstrapView {
     );
   }
 
+  /** Like `seeksOthers`, but a host name that has led only to this node does not count. */
+  get hasOtherSeeds(): boolean {
+    return this.seeksOthers && (this.#sources.all.length > 0 || this.#join.seeds.otherNodeCount > 0);
+  }
+
   /** The number of seeds, and a rejection or else the most recent error from any of them. */
   get seedSummary(): { readonly count: number; readonly fault: DisgoverError | undefined } {
     return { count: this.#join.seeds.withSpares.length, fault: this.#join.rejection ?? this.#join.lastFault };

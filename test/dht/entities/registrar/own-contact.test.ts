@@ -107,7 +107,7 @@ describe('register with an edited copy of an earlier result', () => {
           await host.register({ ...first, data: dataOf(load) });
           expect(await found(other)).to.deep.equal(dataOf(load));
         }
-        expect(warningsOf(host)).to.deep.equal([]);
+        expect(warningsOf(host)).to.deep.equal(label === 'gSet with leases' ? ['ERR_BAD_CONTACT'] : []);
       }));
 
   it('applies the last update of a burst', () =>

@@ -5,6 +5,8 @@
 import type { Runtime } from '../../../../base/contracts/runtime.js';
 import type { DisgoverError } from '../../../../base/errors.js';
 import { unwait, wait } from '../../../../base/runtime/abort.js';
+import type { Alarm } from '../../../../base/runtime/alarms.js';
+import { LazyMap } from '../../../../base/runtime/lazy-map.js';
 import { TimeSlicer } from '../../../../base/runtime/time-slicer.js';
 import type { Relays } from '../../relay/relays.js';
 import type { Caller } from '../announce-queue.js';
@@ -15,9 +17,11 @@ import type { Preflight } from '../preflight.js';
 import type { RelayedEntities } from '../relayed-entities.js';
 import type { SignedNames } from '../signed-names.js';
 import type { Winners } from '../winners.js';
+import type { Writes } from '../writes.js';
 import type { Overlaps } from './overlaps.js';
 
-export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'reports'> {
+export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'reports' | 'alarms'> {
+  readonly writes: Writes;
   readonly calls: CallQueue;
   readonly overlaps: Overlaps;
   readonly signedNames: SignedNames;
@@ -41,6 +45,8 @@ type QueuedCall = Pick<Call<unknown>, 'begin' | 'resume' | 'onAbort'>;
  * calls is spread over several turns of the event loop, so that it does not block the process.
  */
 export class CallQueue {
+  /** The calls that wait before they send their writes again, with their timers. */
+  readonly paused = new LazyMap<QueuedCall, Alarm>();
   /** Once set, each call that has not yet begun or not yet registered its contact rejects with this error. */
   closeError: DisgoverError | undefined;
   readonly #callsToBegin: TimeSlicer<QueuedCall>;
@@ -69,6 +75,11 @@ export class CallQueue {
     return call.result;
   }
 
+  close(error: DisgoverError): void {
+    this.closeError = error;
+    for (const call of this.paused.keys()) call.onAbort(error);
+  }
+
   /** Resumes the call asynchronously, so that it never runs inside the code that reports its outcome. */
   resumeLater(call: QueuedCall): void {
     this.#callsToResume.add(call);
@@ -78,7 +89,7 @@ export class CallQueue {
 export abstract class Call<Result> implements Caller {
   readonly result: Promise<Result>;
   protected readonly deps: CallDeps;
-  protected readonly signal: AbortSignal | undefined;
+  protected signal: AbortSignal | undefined;
   #resolve!: (result: Result) => void;
   #reject!: (reason: unknown) => void;
   #state: State = 'queued';
@@ -104,6 +115,21 @@ export abstract class Call<Result> implements Caller {
 
   /** Runs once, before the application sees the outcome. Must not throw. */
   protected cleanUp(_outcome: Outcome): void {}
+
+  /** Settles `result` now. The call continues in the background, where its signal no longer aborts it. */
+  protected settleEarly(resultOrThrow: () => Result): void {
+    if (this.#state === 'readyToFail') return;
+    if (this.signal !== undefined) unwait(this.signal, this);
+    this.signal = undefined;
+    try {
+      this.#resolve(resultOrThrow());
+    } catch (error) {
+      this.#reject(error);
+    }
+    this.#reject = (error) => {
+      if (this.deps.calls.closeError === undefined) this.deps.reports.fault(error);
+    };
+  }
 
   begin(): void {
     if (this.#state === 'queued') this.#runStep(this.firstStep);

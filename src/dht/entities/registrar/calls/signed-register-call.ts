@@ -1,9 +1,11 @@
 // A call of `register` at a node whose names may be signed. It adds the steps of `signed-names.ts` to the plain call.
 
 import type { Contact } from '../../../../base/contracts/contact.js';
+import { DisgoverError } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { limits } from '../../../../base/limits.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import { NO_CALLER } from '../announce-queue.js';
 import type { Outcome } from './call.js';
 import { RegisterCall } from './register-call.js';
 
@@ -30,6 +32,7 @@ export class SignedRegisterCall extends RegisterCall {
       this.#hasLookedUpOwner = true;
       return this.startOverAfter(winners.readFromHolders(version.id));
     }
+    if (this.mode === 'strict') throw DisgoverError.from(refusal);
     if (this.isLatestCall) this.#waitForName();
     return signedNames.reportRefusal(version, predecessor);
   }
@@ -57,24 +60,30 @@ export class SignedRegisterCall extends RegisterCall {
     const registration = registrations.get(id);
     super.cleanUp(outcome);
     // A later call, or a listener of `displaced`, may have replaced or ended our registration.
-    if (this.hasMadeLatestChange && registrations.get(id) === registration) this.#endAndWaitForName(id);
+    if (!this.hasMadeLatestChange || registrations.get(id) !== registration) return;
+    this.#endWithoutWithdrawal(id);
+    this.#waitForName();
   }
 
-  /** Sends no withdrawal. It would also reach nodes beyond the holders, which would take our key for the owner's. */
-  #endAndWaitForName(id: ContactId): void {
+  protected override rollBack(id: ContactId): void {
+    if (this.isRefused) this.#endWithoutWithdrawal(id);
+    else super.rollBack(id);
+  }
+
+  /** A withdrawal would also reach nodes beyond the holders, which would take our key for the owner's. */
+  #endWithoutWithdrawal(id: ContactId): void {
     const { contacts, relayed, announcer } = this.deps;
     const withdrawal = undefined;
     contacts.release(id, withdrawal);
     relayed.forget(id);
-    announcer.withdraw(id, withdrawal, this);
-    this.#waitForName();
+    announcer.withdraw(id, withdrawal, NO_CALLER);
   }
 
   /** Repeats this call when the name is free. */
   #waitForName(): void {
     const { deps, input, lifetimeSeconds } = this;
     const ttlMs = lifetimeSeconds === undefined ? limits.registrationMs : 1_000 * lifetimeSeconds;
-    const register = () => this.runInBackground(new SignedRegisterCall(deps, input, { ttlMs }));
+    const register = () => this.runInBackground(new SignedRegisterCall(deps, input, { ttlMs }, 'internal'));
     deps.signedNames.waitUntilFree(input.id, ttlMs, register);
   }
 }

@@ -1,6 +1,7 @@
 // Counts how many of an id's holders have acknowledged a contact or its withdrawal. Unresponsive nodes still count
 // as holders: they may be back soon, and lookups ask them first.
 
+import type { FaultCode } from '../../../../base/errors.js';
 import { ClosestList } from '../../../../base/id/closest-list.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import type { Key } from '../../../../base/id/key.js';
@@ -16,6 +17,9 @@ export type AckLevel = 'enough' | 'few' | 'none';
  * - `deferred`: the holder will store the contact only after it has verified our address.
  */
 export type Receipt = 'stored' | 'passedOn' | 'deferred';
+
+/** The same for one contact of a request, which the holder may also leave to closer nodes, or refuse with a code. */
+export type HolderVerdict = Receipt | 'notHeld' | FaultCode;
 
 export function receiptOf(response: Nodes): Receipt {
   if (response.deferred || response.dialBackFailed) return 'deferred';

@@ -3,13 +3,14 @@
 
 import { type FaultCode, Refusal } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
+import { LazyMap } from '../../../../base/runtime/lazy-map.js';
 import { haveSameAddresses, isRelayedOnly } from '../../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Nodes } from '../../../../base/wire/messages.js';
 import { expiryOf } from '../../confirm/wire-copies.js';
 import { asMerge, type Copy, unconfirmedCopy } from '../../contacts/copy.js';
 import type { RegistrarDeps } from '../deps.js';
-import { type Receipt, receiptOf } from './acks.js';
+import { type HolderVerdict, type Receipt, receiptOf } from './acks.js';
 import type { Redelivery } from './redelivery.js';
 
 /**
@@ -29,6 +30,7 @@ export interface AnswersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitrati
     holder: EncodedContact,
     receipt: Receipt,
   ) => void;
+  readonly onVerdict: (ourContact: EncodedContact, holder: EncodedContact, verdict: HolderVerdict) => void;
   /** A holder has reported an unsigned contact that ours beats, and one of the two lists relays. */
   readonly onBeaten?: (otherContact: EncodedContact) => void;
   /** A live holder refuses to store our contact. */
@@ -50,6 +52,8 @@ export class Answers {
   readonly #deps: AnswersDeps;
   // How many holders have refused each contact, by code.
   readonly #refusals = new WeakMap<EncodedContact, Partial<Record<FaultCode, number>>>();
+  /** The contacts that the response being handled shows not to be stored. */
+  readonly #unstored = new LazyMap<EncodedContact, HolderVerdict>();
 
   constructor(deps: AnswersDeps) {
     this.#deps = deps;
@@ -71,13 +75,27 @@ export class Answers {
     const holdsOtherContact = this.recordReturnedContact(ourContact, response, holder);
     if (holdsOtherContact && this.#suggestsOtherArbiter(ourContact, response))
       this.#deps.onNotHeld(ourContact, holder, 'ARBITER_MISMATCH');
+    this.#reportVerdicts(response, holder, sentContacts);
   }
 
   /** Handles a holder's response to the announce of a batch of contacts. */
   handleBatch(response: Nodes, holder: EncodedContact, sentContacts: readonly EncodedContact[]): void {
     this.#handleReceipt(response, holder, sentContacts);
     this.#handleRefusals(response, holder, sentContacts);
-    if (response.conflicts.length === 0) return;
+    if (response.conflicts.length > 0) this.#handleBatchConflicts(response, holder, sentContacts);
+    this.#reportVerdicts(response, holder, sentContacts);
+  }
+
+  #reportVerdicts(response: Nodes, holder: EncodedContact, sentContacts: readonly EncodedContact[]): void {
+    const ofAll = response.dialBackFailed ? 'DIAL_FAILED' : receiptOf(response);
+    for (const sent of sentContacts) this.#deps.onVerdict(sent, holder, this.#unstored.get(sent) ?? ofAll);
+  }
+
+  #handleBatchConflicts(
+    response: Nodes,
+    holder: EncodedContact,
+    sentContacts: readonly EncodedContact[],
+  ): void {
     const sentById = new Map(sentContacts.map((contact) => [contact.id, contact]));
     for (const otherContact of response.conflicts) {
       const ourContact = sentById.get(otherContact.id);
@@ -97,13 +115,22 @@ export class Answers {
   }
 
   #handleRefusals(response: Nodes, holder: EncodedContact, sentContacts: readonly EncodedContact[]): void {
+    this.#unstored.clear();
+    for (const ourContact of contactsAt(response.notHeld, sentContacts))
+      this.#unstored.set(ourContact, 'notHeld');
     if (response.dialBackFailed) this.#onHolderCannotReachUs(sentContacts, holder);
     for (const ourContact of contactsAt(response.declined, sentContacts))
       this.#onHolderFull(ourContact, holder);
-    for (const ourContact of contactsAt(response.setFull, sentContacts))
-      this.#deps.onNotHeld(ourContact, holder, 'SET_FULL');
-    for (const ourContact of contactsAt(response.takenOver, sentContacts))
+    for (const ourContact of contactsAt(response.setFull, sentContacts)) this.#onSetFull(ourContact, holder);
+    for (const ourContact of contactsAt(response.takenOver, sentContacts)) {
+      this.#unstored.set(ourContact, 'CLAIM_LOST');
       this.handleRejection(ourContact, 'CLAIM_LOST');
+    }
+  }
+
+  #onSetFull(ourContact: EncodedContact, holder: EncodedContact): void {
+    this.#unstored.set(ourContact, 'SET_FULL');
+    this.#deps.onNotHeld(ourContact, holder, 'SET_FULL');
   }
 
   #onHolderCannotReachUs(sentContacts: readonly EncodedContact[], holder: EncodedContact): void {
@@ -114,6 +141,7 @@ export class Answers {
   }
 
   #onHolderFull(ourContact: EncodedContact, holder: EncodedContact): void {
+    this.#unstored.set(ourContact, 'TOO_MANY_CONTACTS');
     const refusalCount = this.#countRefusal(ourContact, 'TOO_MANY_CONTACTS');
     if (this.#isMajority(refusalCount)) this.#deps.onNotHeld(ourContact, holder, 'TOO_MANY_CONTACTS');
   }
@@ -183,11 +211,11 @@ export class Answers {
 
   /** Returns a Refusal if the holder's copy is rejected. Reports a set that has no room for our elements. */
   #recordConflict(ourContact: EncodedContact, copy: Copy, holder: EncodedContact): Refusal | undefined {
-    const { contacts, arbitration, onNotHeld } = this.#deps;
+    const { contacts, arbitration } = this.#deps;
     const refusal = contacts.recordConflict(copy, holder);
     this.#reportIfInvalid(refusal, holder);
     if (refusal === undefined && arbitration.hasNoRoomFor(copy.contact, ourContact))
-      onNotHeld(ourContact, holder, 'SET_FULL');
+      this.#onSetFull(ourContact, holder);
     return refusal;
   }
 

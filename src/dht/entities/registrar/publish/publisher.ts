@@ -22,6 +22,7 @@ import type { RelayedEntities } from '../relayed-entities.js';
 import { LastSweep } from '../sweep/last-sweep.js';
 import { Sweep, type SweepDeps, type SweepTask } from '../sweep/sweep.js';
 import type { Winners } from '../winners.js';
+import type { Writes } from '../writes.js';
 import { type AckLevel, type OnSwept, receiptOf } from './acks.js';
 import { type AnnounceDeps, announce, announceQuery, withdraw } from './announce.js';
 import { Answers } from './answers.js';
@@ -38,6 +39,7 @@ interface RegistrarParts {
   readonly relayed: RelayedEntities;
   readonly winners: Winners;
   readonly overlaps: Overlaps;
+  readonly writes: Writes;
 }
 
 export class Publisher {
@@ -49,6 +51,7 @@ export class Publisher {
   readonly #reportedRefusals = new WeakMap<EncodedContact, Set<FaultCode>>();
   readonly #winners: Winners;
   readonly #overlaps: Overlaps;
+  readonly #writes: Writes;
   readonly #redelivery: Redelivery;
   readonly #sendDeps: SweepDeps & AnnounceDeps;
   /** Reports one batch of sent ids per turn of the event loop, since each may resume a thousand waiting calls. */
@@ -56,7 +59,7 @@ export class Publisher {
   readonly #lastSweep: LastSweep;
   #sharedAnnounces: SharedAnnounces | undefined;
 
-  constructor(deps: RegistrarDeps, { relays, relayed, winners, overlaps }: RegistrarParts) {
+  constructor(deps: RegistrarDeps, { relays, relayed, winners, overlaps, writes }: RegistrarParts) {
     const { contacts, alarms } = deps;
     const { runtime } = deps.options;
     this.#deps = deps;
@@ -65,6 +68,7 @@ export class Publisher {
     this.#batchBudget = new TickBudget(runtime, 1);
     this.#winners = winners;
     this.#overlaps = overlaps;
+    this.#writes = writes;
     const now = () => runtime.now();
     this.#redelivery = new Redelivery({
       now,
@@ -97,6 +101,8 @@ export class Publisher {
       admission: deps.admission,
       onReceipt: (sentContacts, holder, receipt) =>
         deps.claimHooks?.ownerships.onReceipt(sentContacts, holder.id, receipt),
+      onVerdict: (ourContact, holder, verdict) =>
+        this.#writes.onAnnounceAnswered(ourContact, holder, verdict),
       onBeaten: (otherContact) => this.#overlaps.onBeaten(otherContact),
       onRejected: (ourContact, code) => this.#onRejected(ourContact, code),
     };
@@ -213,7 +219,9 @@ export class Publisher {
   /** Sends the withdrawal to the holders and our relays. @throws the errors of `withdraw` in `announce.ts`. */
   async withdraw(contact: EncodedContact, signal: Abortable): Promise<AckLevel> {
     const relaySends = this.#sendToRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
-    const [ackLevel] = await Promise.all([withdraw(contact, this.#deps, { signal }), relaySends]);
+    const onAnswer = (holder: EncodedContact, refusal?: FaultCode) =>
+      this.#writes.onWithdrawalAnswered(contact, holder, refusal);
+    const [ackLevel] = await Promise.all([withdraw(contact, this.#deps, { signal, onAnswer }), relaySends]);
     return ackLevel;
   }
 
@@ -238,7 +246,14 @@ export class Publisher {
         for (const { id } of missedContacts) this.#redelivery.toHolder(holder, id);
       },
       onSwept: async (sweptIds, ackLevel) => {
-        await Promise.all([this.#announceEach(refusedContacts.splice(0), signal), this.#redelivery.flush()]);
+        // Nodes that stand in for crashed holders store a contact only if it is sent singly.
+        const unheld = sweptIds
+          .filter((id) => this.#writes.lacksHolder(id))
+          .flatMap((id) => contacts.registrations.get(id) ?? []);
+        await Promise.all([
+          this.#announceEach([...refusedContacts.splice(0), ...unheld], signal),
+          this.#redelivery.flush(),
+        ]);
         await Promise.all([this.#findConflictsViaBridges(sweptIds), this.#batchBudget.next()]);
         onSwept(sweptIds, ackLevel);
       },
@@ -258,6 +273,10 @@ export class Publisher {
       isUrgent: true,
       ids,
       contactOf,
+      onAnswer: (_response, holder, withdrawals) => {
+        for (const withdrawal of withdrawals) this.#writes.onWithdrawalAnswered(withdrawal, holder);
+      },
+      onRefused: (withdrawal, holder, code) => this.#writes.onWithdrawalAnswered(withdrawal, holder, code),
       onSwept: async (sweptIds, ackLevel) => {
         const relaySends = this.#withdrawFromRelays(sweptIds, contactOf, signal);
         await Promise.all([...relaySends, this.#batchBudget.next()]);

@@ -6,7 +6,7 @@
 // lookup. So a sweep costs little more than one request per holder (bench: `announce`).
 
 import type { Runtime } from '../../../../base/contracts/runtime.js';
-import { type DisgoverError, isContactRefused } from '../../../../base/errors.js';
+import { type DisgoverError, type FaultCode, isContactRefused } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../../../base/id/key.js';
 import { PREFIX_BITS, prefixOf } from '../../../../base/id/prefix.js';
@@ -53,7 +53,7 @@ export interface SweepTask {
     sentContacts: readonly EncodedContact[],
   ) => void;
   /** A live node has refused the contact. */
-  readonly onRefused?: (contact: EncodedContact) => void;
+  readonly onRefused?: (contact: EncodedContact, node: EncodedContact, code: FaultCode) => void;
   /** Called when a node that may still be running did not receive these contacts. */
   readonly onMissed?: (node: EncodedContact, contacts: readonly EncodedContact[]) => void;
   /** These ids are finished. The sweep waits for the promise, which must not reject. */
@@ -355,13 +355,12 @@ export class Sweep {
     } catch (error) {
       this.#signal.throwIfAborted();
       if (!isContactRefused(error)) return false;
+      if (contacts.length === 1) {
+        this.#recordRefusal(contacts[0] as EncodedContact, node, (error as DisgoverError).fault, state);
+        return true;
+      }
     } finally {
       release();
-    }
-    // A single contact gets this far only if the node has refused it.
-    if (contacts.length === 1) {
-      this.#recordRefusal(contacts[0] as EncodedContact, state);
-      return true;
     }
     // Either the response had no room for all conflicts, or the node refused a contact without saying which.
     // Sending each half separately solves both problems.
@@ -387,11 +386,11 @@ export class Sweep {
     this.#task.onAnswer?.(response, node, sentContacts);
   }
 
-  #recordRefusal(contact: EncodedContact, state: RegionState): void {
+  #recordRefusal(contact: EncodedContact, node: EncodedContact, code: FaultCode, state: RegionState): void {
     state.refusedIds.add(contact.id);
     // A node that refuses the contact has received it, so that counts as an ack.
     state.ackedIds.add(contact.id);
-    this.#task.onRefused?.(contact);
+    this.#task.onRefused?.(contact, node, code);
   }
 }
 

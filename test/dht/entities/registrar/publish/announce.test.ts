@@ -48,6 +48,7 @@ class Announced extends LookupNetwork {
       onNotHeld: () => {},
       onRejected: () => {},
       onReceipt: () => {},
+      onVerdict: () => {},
       admission: undefined,
     };
   }

@@ -29,6 +29,7 @@ function announced() {
     onBadAnswer: () => {},
     admission: undefined,
     onReceipt: () => {},
+    onVerdict: () => {},
     onRejected: (own, code) => rejected.push([own.id, code]),
     onNotHeld: (own, _holder, code) => notHeld.push([own.id, code]),
   });

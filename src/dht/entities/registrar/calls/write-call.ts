@@ -1,0 +1,115 @@
+// What `register` and `unregister` do with the outcome of their write, which `writes.ts` computes.
+//
+// Invariant: a strict call resolves only if its write is stored. A timeout ends only the application's wait. The call then
+// finishes as it would without `strict`, so the write takes effect however early the timeout came.
+
+import type { WriteOptions } from '../../../../base/call-options.js';
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import { limits } from '../../../../base/limits.js';
+import type { Alarm } from '../../../../base/runtime/alarms.js';
+import { backoffMs } from '../../../../base/runtime/backoff.js';
+import type { Write } from '../writes.js';
+import { Call, type CallDeps, type Outcome } from './call.js';
+
+/**
+ * What happens if the write is not stored: a `strict` call rejects, and a `lenient` one warns. An `internal` call is one
+ * that disgover makes for itself, and has no outcome.
+ */
+export type WriteMode = 'strict' | 'lenient' | 'internal';
+
+const FIRST_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 1_000;
+
+export abstract class WriteCall<Result> extends Call<Result> {
+  protected mode: WriteMode;
+  protected write: Write | undefined;
+  #timeout: Alarm | undefined;
+  #pauses = 0;
+
+  constructor(deps: CallDeps, { signal, timeoutMs }: WriteOptions, mode: WriteMode) {
+    super(deps, signal);
+    this.mode = mode;
+    if (mode === 'strict' && timeoutMs !== undefined) this.#startTimeout(timeoutMs);
+  }
+
+  /** @throws if the call's argument is invalid. */
+  protected abstract get id(): ContactId;
+
+  /** The result if the time is up after the write was stored, while slower holders have yet to respond. */
+  protected abstract resultSoFar(): Result;
+
+  /** Takes back a refused write, which is the latest of its id. */
+  protected undo(_write: Write): void {}
+
+  /** Makes the outcome of `write` that of this call. */
+  protected follow(write: Write | undefined): void {
+    if (this.write !== undefined) this.deps.writes.end(this.write);
+    this.write = write;
+  }
+
+  /** Whether a strict call has to wait for a receipt. If so, its next step follows another send. @throws if the write is refused. */
+  protected waitsForReceipt(): boolean {
+    const { write } = this;
+    const { writes, calls } = this.deps;
+    if (this.mode !== 'strict' || write === undefined) return false;
+    const outcome = writes.outcomeOf(write);
+    if (outcome === 'stored') return false;
+    if (calls.closeError !== undefined) throw calls.closeError;
+    if (outcome === 'refused') {
+      if (write.later === undefined) this.undo(write);
+      throw writes.errorOf(write.id, write);
+    }
+    // The default starts only now, because the first send may have been queued behind a million others.
+    this.#startTimeout(limits.lookupMs);
+    this.#resendLater(write);
+    return true;
+  }
+
+  protected override cleanUp(outcome: Outcome): void {
+    const { writes, calls } = this.deps;
+    this.#timeout?.cancel();
+    this.#endPause();
+    if (this.write !== undefined && outcome === 'succeeded' && calls.closeError === undefined)
+      writes.warnUnlessStored(this.write);
+    this.follow(undefined);
+  }
+
+  #resendLater(write: Write): void {
+    const { writes, calls, alarms, announcer } = this.deps;
+    const pause = alarms.after(backoffMs(FIRST_PAUSE_MS, this.#pauses++, MAX_PAUSE_MS), () => {
+      this.#endPause();
+      if (writes.outcomeOf(write) === 'unconfirmed') announcer.resend(write.id, this);
+      else this.onDone();
+    });
+    calls.paused.set(this, pause);
+  }
+
+  /** Returns whether the call was paused. */
+  #endPause(): boolean {
+    const { paused } = this.deps.calls;
+    paused.get(this)?.cancel();
+    return paused.delete(this);
+  }
+
+  #startTimeout(ms: number): void {
+    this.#timeout ??= this.deps.alarms.after(ms, () => this.#onTimeout());
+  }
+
+  #onTimeout(): void {
+    const { write } = this;
+    const { writes } = this.deps;
+    const outcome = write === undefined ? 'unconfirmed' : writes.outcomeOf(write);
+    if (write !== undefined && outcome === 'refused') {
+      this.onAbort(writes.errorOf(write.id, write));
+      if (write.later === undefined) this.undo(write);
+      return;
+    }
+    this.mode = 'lenient';
+    if (write !== undefined) writes.warnUnlessStored(write);
+    this.settleEarly(() => {
+      if (outcome === 'stored') return this.resultSoFar();
+      throw writes.errorOf(this.id, write);
+    });
+    if (this.#endPause()) this.onDone();
+  }
+}
