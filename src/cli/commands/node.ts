@@ -12,6 +12,7 @@ import {
 } from '../../agent/config/transports.js';
 import type { WriteOptions } from '../../base/call-options.js';
 import { parseDuration } from '../../base/duration.js';
+import { detailOf } from '../../base/errors.js';
 import { localViewOf } from '../../base/local-view.js';
 import { type Contact, Disgover, DisgoverError, type Logger } from '../../index.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
@@ -127,7 +128,14 @@ async function registerAll(
   call: WriteOptions,
 ): Promise<Contact[]> {
   call.signal?.throwIfAborted();
-  return Promise.all(register.map((contact) => localViewOf(node).registerStrictly(contact, call)));
+  return Promise.all(register.map((contact) => localViewOf(node).registerStrictly(contact, call))).catch(
+    (error) => {
+      if (error?.code !== 'ERR_UNCONFIRMED') throw error;
+      // The node closes now, so the write does not stay in effect.
+      const detail = detailOf(error).replace(/The write stays.*/, 'To wait longer, raise --timeout');
+      throw new DisgoverError('UNCONFIRMED', detail, { cause: error.cause });
+    },
+  );
 }
 
 /** Imports the cluster here, so that `--no-cluster` does not load it. */

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { signed } from '../../../arbiters/signed.js';
+import { byRank } from '../../../arbiters/vector-clock.js';
 import { localViewOf } from '../../../src/base/local-view.js';
 import { joinCluster } from '../../../src/cluster/index.js';
 import { type Contact, type Disgover, idOf } from '../../../src/index.js';
@@ -18,7 +19,7 @@ const warningsOf = (node: Disgover) => node.snapshot().warnings.map(({ code }) =
 const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `name ${i}`);
 const refusing = {
   arbiterAdmission: ({ data }: Contact) =>
-    String(data).startsWith('bad') ? new Refusal('NOT_ADMITTED', 'bad data') : { isVouched: false },
+    JSON.stringify([data]).includes('bad') ? new Refusal('NOT_ADMITTED', 'bad data') : { isVouched: false },
 };
 
 interface Setting {
@@ -181,6 +182,80 @@ describe('a write at a strict node', () => {
   );
 
   context('that is refused', () => {
+    it(
+      'by most holders rejects, although one has stored the write that overtakes it',
+      withHost({ holders: refusing }, async (host, reader, group) => {
+        await group.start('careless', ['node-0']);
+        await host.register({ name, data: 1 });
+        const calls = ['bad', 'bad too'].map((data) => outcomeOf(host.register({ name, data })));
+        expect(await Promise.all(calls)).to.deep.equal(['ERR_NOT_ADMITTED', 'ERR_NOT_ADMITTED']);
+        expect(await dataAt(reader)).to.equal(1);
+      }),
+    );
+
+    it(
+      'does not take an earlier addition with it',
+      withHost({ all: () => gSet({ path: 'jobs' }), holders: refusing }, async (host, reader, group) => {
+        await group.start('careless', ['node-0']);
+        const calls = ['a', 'bad', 'bad too'].map((job) =>
+          outcomeOf(host.register({ name, data: { jobs: [job] } })),
+        );
+        expect(await Promise.all(calls)).to.deep.equal(['resolved', 'ERR_NOT_ADMITTED', 'ERR_NOT_ADMITTED']);
+        expect(await dataAt(reader)).to.deep.equal({ jobs: ['a'] });
+      }),
+    );
+
+    for (const earlier of [[], ['b']])
+      it(
+        `leaves no element in the set of a host with ${earlier.length} earlier ones`,
+        withHost({ all: () => gSet({ path: 'jobs' }), holders: refusing }, async (host, reader) => {
+          await reader.register({ name, data: { jobs: ['a'] } });
+          for (const job of earlier) await host.register({ name, data: { jobs: [job] } });
+          expect(await outcomeOf(host.register({ name, data: { jobs: ['bad'] } }))).to.equal(
+            'ERR_NOT_ADMITTED',
+          );
+          const { data } = await host.register({ name, data: { jobs: ['c'] } });
+          expect([data, await dataAt(host), await dataAt(reader)]).to.deep.equal(
+            Array(3).fill({ jobs: ['a', ...earlier, 'c'] }),
+          );
+        }),
+      );
+
+    for (const values of [['bad'], ['bad', 'bad'], [2, 'bad', 'bad'], Array(20).fill('bad')])
+      for (const isRepeated of [false, true])
+        it(
+          `after a timeout is undone: ${values.length} from ${values[0]}${isRepeated ? ', and a repeated call' : ''}`,
+          withHost({ holders: refusing }, async (host, reader, group) => {
+            const codes: string[] = [];
+            host.on('registrationRefused', ({ code }) => codes.push(code));
+            await host.register({ name, data: 1 });
+            const heal = group.cutOff(host);
+            for (const data of values)
+              expect(await outcomeOf(host.register({ name, data }, { timeoutMs: 500 }))).to.equal(
+                'ERR_UNCONFIRMED',
+              );
+            heal();
+            if (isRepeated)
+              expect(await outcomeOf(host.register({ name, data: 'bad' }, { timeoutMs: 60_000 }))).to.equal(
+                'ERR_NOT_ADMITTED',
+              );
+            await group.runtime.sleep(60_000);
+            expect([await dataAt(host), await dataAt(reader)]).to.deep.equal(
+              Array(2).fill(values[0] === 2 ? 2 : 1),
+            );
+            expect(codes).to.include('NOT_ADMITTED');
+            expect(warningsOf(host)).not.to.include('ERR_UNCONFIRMED');
+          }),
+        );
+
+    it(
+      'rejects if the holders have another arbiter, which keeps another contact',
+      withHost({ holders: byRank(({ data }) => Number(data)) }, async (host, reader) => {
+        await reader.register({ name, data: 2 });
+        expect(await outcomeOf(host.register({ name, data: 1 }))).to.equal('ERR_ARBITER_MISMATCH');
+      }),
+    );
+
     for (const [by, setting] of Object.entries({
       'its own node': { host: refusing },
       'the holders': { holders: refusing },
@@ -377,6 +452,10 @@ describe('a call that would not do what it says', () => {
   const mistakes: Record<string, [string, (host: Disgover) => Promise<unknown>, StartOptions?]> = {
     'a misspelled name': ['ERR_NAME_WITHOUT_ID', (host) => host.register({ nmae: name })],
     'a claim with a misspelled name': ['ERR_NAME_WITHOUT_ID', (host) => host.claim({ Name: name })],
+    'a renamed copy': [
+      'ERR_BAD_CONTACT',
+      (host) => host.register({ name }).then((first) => host.register({ ...first, name: 'other' })),
+    ],
     'an empty name': ['ERR_NAME_WITHOUT_ID', (host) => host.register({ name: '' })],
     'unregister with a name as a string': [
       'ERR_BAD_ID',
@@ -407,6 +486,14 @@ describe('a call that would not do what it says', () => {
           );
         }),
       );
+
+  it(
+    'warns of a misspelled data',
+    withHost({}, async (host) => {
+      await host.register({ name, date: { port: 1 } });
+      expect(warningsOf(host)).to.deep.equal(['ERR_BAD_CONTACT']);
+    }),
+  );
 
   it(
     'is no unregister({ id }) at a strict node, which ends any version',

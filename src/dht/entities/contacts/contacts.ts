@@ -389,6 +389,16 @@ export class Contacts {
     if (value?.isMerge) this.replicas.storeMerge(value);
   }
 
+  /** Takes the elements of an undone registration out of our view of a set. `merge` is what we held before it. */
+  restoreMerge(id: ContactId, merge: Copy | undefined): void {
+    const copies = this.held.copiesOf(id);
+    if (copies.some(({ isMerge }) => isMerge))
+      this.held.set(id, [...(merge ? [merge] : []), ...copies.filter(({ isMerge }) => !isMerge)]);
+    this.cache.delete(id);
+    this.recomputeWinner(id);
+    this.#keepMerge(id);
+  }
+
   /** Replaces a registration with another version, bypassing the arbiter. */
   replaceRegistration(registration: EncodedContact): void {
     if (this.registrations.has(registration.id)) this.registrations.set(registration);

@@ -25,8 +25,8 @@ export interface AnnouncerDeps {
     'isShareable' | 'announce' | 'announceMany' | 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'
   >;
   readonly registrations: Pick<LocalRegistrations, 'has' | 'get' | 'lifetimeMs'>;
-  /** Called when a withdrawal needs no further retry, or has had its last. */
-  readonly onWithdrawalEnded?: (id: ContactId) => void;
+  /** Called after each send of an id, once its next one is scheduled. */
+  readonly onSent?: (id: ContactId) => void;
 }
 
 /** The progress of a closing node that withdraws all its registrations. */
@@ -136,6 +136,10 @@ export class Announcer {
     const withdrawal = this.#shutdown.withdrawalOf(registration);
     if (withdrawal !== undefined) this.#withdrawals.set(id, withdrawal);
     return withdrawal;
+  }
+
+  isSending(id: ContactId): boolean {
+    return this.#queue.has(id);
   }
 
   /** Sends the id's contact or withdrawal again, then calls `caller.onDone`. */
@@ -260,6 +264,7 @@ export class Announcer {
     if (this.#shouldSendWithdrawal(id)) this.#onWithdrawalSent(id, ackLevel);
     else if (registrations.has(id)) this.#schedule.set(id, ackLevel, registrations.lifetimeMs(id));
     else this.#schedule.delete(id);
+    this.#deps.onSent?.(id);
   }
 
   /**
@@ -278,7 +283,6 @@ export class Announcer {
     }
     this.#schedule.delete(id);
     this.#withdrawals.delete(id);
-    this.#deps.onWithdrawalEnded?.(id);
     if (this.#shutdown !== undefined) this.#advanceShutdown(this.#shutdown, id, ackLevel);
   }
 

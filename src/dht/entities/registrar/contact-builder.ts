@@ -1,10 +1,11 @@
 // Builds a contact from the application's fields, this node's address, and the arbiter's version fields.
 
 import type { Contact, GivenContact } from '../../../base/contracts/contact.js';
-import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
+import { DisgoverError, quote, Refusal, typeName } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../../base/id/contact-id.js';
-import { idOfName, looksLikeName } from '../../../base/id/name.js';
+import { idOfName, looksLikeName, quoteId } from '../../../base/id/name.js';
 import { misplacedAddress } from '../../../base/misplaced-address.js';
+import { nearest } from '../../../base/option-names.js';
 import { wallClock } from '../../../base/runtime/wall-clock.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -38,7 +39,7 @@ const FIELDS_WITHOUT_ID = [
 
 const DROPPED_UPDATE =
   "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
-  'leave out any old version, or unregister(id) first. A set without leases only grows';
+  'leave out any old version, or unregister(id) first, as for a lower rank. A set without leases only grows';
 
 export class ContactBuilder {
   readonly #deps: RegistrarDeps;
@@ -64,6 +65,7 @@ export class ContactBuilder {
       throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
     const encoded = this.#encodeWithoutAddress(id, this.#ownPartOf(id, input));
     this.#warnOfMisplacedOptions(input);
+    if (input.data === undefined) this.#warnOfMisspelledData(input);
     const misplaced = misplacedAddress(input);
     if (misplaced !== undefined) this.#deps.reports.warn(misplaced);
     if (givenId(input) === id && looksLikeName(id)) {
@@ -76,6 +78,19 @@ export class ContactBuilder {
   /** Whether the id looks like one that `read` picks in a group with signed contacts. */
   hasRandomSignedId(input: EncodedContact): boolean {
     return input.idBytes.length === SIGNED_RANDOM_ID_BYTES && nameIn(input.contact) === undefined;
+  }
+
+  #warnOfMisspelledData(input: GivenContact): void {
+    const field = Object.keys(input).find(
+      (one) => typeName(input[one]) === 'object' && nearest(one, ['data']),
+    );
+    if (field !== undefined)
+      this.#deps.reports.warn(
+        new DisgoverError(
+          'BAD_CONTACT',
+          `a contact has the field ${quote(field)}, but no data: did you mean data?`,
+        ),
+      );
   }
 
   #warnOfMisplacedOptions(input: GivenContact): void {
@@ -208,7 +223,8 @@ export class ContactBuilder {
     const result = arbitration.decide(previous, update);
     if (result !== update && arbitration.hasNoRoomFor(result, update))
       throw new DisgoverError('SET_FULL', "this host's earlier elements leave no room for the new ones");
-    if (this.#isDropped(update, previous, result)) throw new DisgoverError('SUPERSEDED', DROPPED_UPDATE);
+    if (this.#isDropped(update, previous, result))
+      throw new DisgoverError('SUPERSEDED', `${quoteId(update.id)}: ${DROPPED_UPDATE}`);
   }
 
   #isDropped(update: EncodedContact, previous: EncodedContact, result: EncodedContact | undefined): boolean {

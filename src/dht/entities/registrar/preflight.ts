@@ -10,8 +10,9 @@
 // element only if a host did not see it full: it raced with others beyond the set's margin, reached no holder, or runs a
 // release up to 0.7. The holders then tell the element's host (`contacts/replicas.ts`).
 
-import { DisgoverError, Refusal } from '../../../base/errors.js';
+import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
+import { idOfName } from '../../../base/id/name.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { lacksAddressType } from '../../contact-input.js';
@@ -32,18 +33,23 @@ export class Preflight {
     return this.#deps.arbitration.isGrowOnlySet(contact);
   }
 
-  /**
-   * A host that registers a set with leases as it has found it keeps the other hosts' elements alive. Leaving those out is no
-   * cure: an element that another host has too may be that of our own predecessor. Only a contact from a node has a `transport`.
-   * @throws `ERR_BAD_CONTACT` at a strict node.
-   */
-  checkNoWriteBack(given: object, input: EncodedContact): void {
-    const { arbitration, reports } = this.#deps;
-    if (!Object.hasOwn(given, 'transport') || lacksAddressType(given) || !arbitration.isLeasedSet(input))
-      return;
-    const detail =
-      "a set with leases is registered as it was found, so other hosts' elements would outlast them: register { name, data } with only this host's elements";
-    reports.rejectOrWarn(new DisgoverError('BAD_CONTACT', detail));
+  /** Checks an edited copy of a contact, which its `transport` gives away. @throws `ERR_BAD_CONTACT` at a strict node. */
+  checkCopy(given: object, input: EncodedContact): void {
+    if (!Object.hasOwn(given, 'transport') || lacksAddressType(given)) return;
+    const mistake = this.#mistakeInCopy(input);
+    if (mistake !== undefined) this.#deps.reports.rejectOrWarn(new DisgoverError('BAD_CONTACT', mistake));
+  }
+
+  #mistakeInCopy(copy: EncodedContact): string | undefined {
+    const { arbitration, contacts } = this.#deps;
+    // Leaving out the other hosts' elements is no cure, since one of those hosts may be our own predecessor.
+    if (arbitration.isLeasedSet(copy))
+      return "a set with leases is registered as it was found, so other hosts' elements would outlast them: register { name, data } with only this host's elements";
+    const { id, name } = copy.contact;
+    if (typeof name !== 'string' || idOfName(name) === id) return undefined;
+    const knownName = contacts.bestKnown(id)?.contact.name;
+    if (typeof knownName !== 'string' || idOfName(knownName) !== id) return undefined;
+    return `a contact with the name ${quote(name)} still has the id of ${quote(knownName)}, and would replace that: leave out id`;
   }
 
   /** The holders' set, if there is one and they respond. Never rejects. */

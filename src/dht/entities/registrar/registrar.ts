@@ -44,6 +44,7 @@ import { type CallDeps, CallQueue } from './calls/call.js';
 import { Overlaps } from './calls/overlaps.js';
 import { type ClaimSettings, RegisterCall } from './calls/register-call.js';
 import { SignedRegisterCall } from './calls/signed-register-call.js';
+import { undo } from './calls/undo.js';
 import { UnregisterCall } from './calls/unregister-call.js';
 import type { WriteMode } from './calls/write-call.js';
 import { ContactBuilder } from './contact-builder.js';
@@ -95,15 +96,19 @@ export class Registrar {
         if (!isRelayedOnly(contact) && !self.canDial(contact)) announcer.republishThrottled(contact.id);
       },
     });
-    const writes = new Writes(node, (id) => announcer.pendingWithdrawal(id));
+    const writes = new Writes(node, {
+      pendingWithdrawal: (id) => announcer.pendingWithdrawal(id),
+      isSending: (id) => announcer.isSending(id),
+      undo: (write) => undo(this.#deps, write),
+    });
     const publisher = new Publisher(node, { relays, relayed, winners, overlaps, writes });
-    const onWithdrawalEnded = (id: ContactId) => writes.onWithdrawalEnded(id);
+    const onSent = (id: ContactId) => writes.countReceipts(id);
     const announcer: Announcer = new Announcer({
       runtime,
       alarms,
       publisher,
       registrations,
-      onWithdrawalEnded,
+      onSent,
     });
     const calls = new CallQueue(runtime);
     const signedNames = new SignedNames(node, builder, winners);

@@ -10,15 +10,17 @@
 // - unconfirmed: neither is known. The write may have arrived, so it stays in effect, and `announcer.ts` keeps sending it.
 //
 // Invariant: a write counts as stored only after a receipt for its own version or a later one. It is remembered while its
-// call runs, and afterwards for as long as it is the id's latest write and is unconfirmed.
+// call runs or it is unconfirmed, so a strict write is also undone if the refusal comes after its call has timed out.
 
 import { DisgoverError, type FaultCode } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { quoteId } from '../../../base/id/name.js';
+import { microtask } from '../../../base/microtask.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { adviceFor } from '../../reports.js';
 import { times } from '../../times.js';
+import type { Copy } from '../contacts/copy.js';
 import type { RegistrarDeps } from './deps.js';
 import type { HolderVerdict } from './publish/acks.js';
 import { CONFLICT_CODES } from './publish/answers.js';
@@ -38,16 +40,38 @@ const PASSING_CODES: ReadonlySet<FaultCode> = new Set([
 /** How long a receipt may be late without a warning, while the group forms or holders verify our address. */
 const USUAL_DELAY_MS = 3 * times.redeliveryMs;
 
+/** How many unconfirmed writes of an id can be undone one by one. Undoing the oldest also undoes any before it. */
+const MAX_UNDO_STEPS = 8;
+
+/** What the rest of the registrar does for the writes. */
+export interface WriteActions {
+  pendingWithdrawal(id: ContactId): EncodedContact | undefined;
+  isSending(id: ContactId): boolean;
+  undo(write: Write): void;
+}
+
+export interface StateBefore {
+  readonly registration: EncodedContact | undefined;
+  /** Of a set that this node also holds. A merge cannot give elements back. */
+  readonly merge: Copy | undefined;
+}
+
 export class Write {
   readonly id: ContactId;
-  /** The position of its version in the log of local changes. `undefined` for a withdrawal. */
+  /** `undefined` for a withdrawal. */
+  readonly version: EncodedContact | undefined;
+  /** The position that its version had in the log of local changes. */
   readonly change: number | undefined;
-  /** The registration that undoing this write restores. */
-  replaced: EncodedContact | undefined;
+  /** What undoing this write restores. Only a strict `register` is undone. */
+  before: StateBefore | undefined;
   /** Whether a later withdrawal would lose something of it, since it adds elements that should outlast the registration. */
   isAddition = false;
+  /** Whether the application has stopped waiting for the outcome. */
+  isOverdue = false;
   runningCalls = 1;
   hasReceipt = false;
+  /** A receipt counts only when its send has ended, because the other holders may still refuse. */
+  isStored = false;
   refusal: FaultCode | undefined;
   /** At most one for each node that was sent the write. */
   refusingHolders: Set<ContactId> | undefined;
@@ -57,24 +81,27 @@ export class Write {
   earlier: Write | undefined;
   later: Write | undefined;
 
-  constructor(id: ContactId, version?: EncodedContact, replaced?: EncodedContact) {
+  constructor(id: ContactId, version?: EncodedContact, before?: StateBefore) {
     this.id = id;
+    this.version = version;
     this.change = version?.change;
-    this.replaced = replaced;
+    this.before = before;
   }
 }
 
 export class Writes {
   readonly #deps: RegistrarDeps;
-  readonly #pendingWithdrawal: (id: ContactId) => EncodedContact | undefined;
+  readonly #actions: WriteActions;
   // At most one entry for each running call, registration or pending withdrawal.
   readonly #latest = new LazyMap<ContactId, Write>();
   /** The ids in `#latest` of which a call has ended without a receipt. */
   readonly #overdue = new LazyMap<ContactId, true>();
+  /** A late response to such a version must not count for the write before it. */
+  readonly #refusedVersions = new WeakSet<EncodedContact>();
 
-  constructor(deps: RegistrarDeps, pendingWithdrawal: (id: ContactId) => EncodedContact | undefined) {
+  constructor(deps: RegistrarDeps, actions: WriteActions) {
     this.#deps = deps;
-    this.#pendingWithdrawal = pendingWithdrawal;
+    this.#actions = actions;
   }
 
   /** Starts to collect the responses to a change that was just made. The caller must call `end`. */
@@ -84,7 +111,6 @@ export class Writes {
     if (earlier === undefined) return write;
     write.earlier = earlier;
     earlier.later = write;
-    if (earlier.runningCalls === 0) this.#forget(earlier);
     return write;
   }
 
@@ -98,12 +124,37 @@ export class Writes {
   /** Called when a call no longer needs the write's outcome. */
   end(write: Write): void {
     if (--write.runningCalls > 0) return;
-    if (this.outcomeOf(write) !== 'unconfirmed' || !this.#isStillSent(write)) this.#forget(write);
+    const outcome = this.outcomeOf(write);
+    const isCurrent = this.#isStillSent(write);
+    if (outcome === 'stored') this.#confirm(write.earlier);
+    if (outcome === 'unconfirmed') this.#limitUndoSteps(write);
+    else this.#forget(write);
+    if (outcome === 'refused' && isCurrent && write.before !== undefined) this.#undo(write);
+    this.dropUnsent(write.id);
+  }
+
+  #undo(write: Write): void {
+    const { id, refusal, refusingHolders = [], isOverdue } = write;
+    const [code, [holder]] = [refusal as FaultCode, refusingHolders];
+    // These codes mean that another host has the id. That ends a claim, and any other registration waits its turn.
+    if (code === 'CLAIM_LOST' || (isOverdue && CONFLICT_CODES.has(code))) return;
+    this.#actions.undo(write);
+    if (isOverdue && holder !== undefined) this.#deps.reports.registrationRefused({ id, holder, code });
+  }
+
+  #limitUndoSteps(write: Write): void {
+    let oldest = write;
+    for (let steps = 1; steps < MAX_UNDO_STEPS && oldest.earlier !== undefined; steps++)
+      oldest = oldest.earlier;
+    while (oldest.earlier?.runningCalls === 0) {
+      inheritStateBefore(oldest, oldest.earlier);
+      this.#forget(oldest.earlier);
+    }
   }
 
   outcomeOf(write: Write): WriteOutcome {
     if (write.refusal === undefined)
-      return write.hasReceipt || isWholeGroup(this.#deps) ? 'stored' : 'unconfirmed';
+      return write.isStored || isWholeGroup(this.#deps) ? 'stored' : 'unconfirmed';
     // Holders refuse a signed version that another host of the same key has beaten. But to lose is no failure.
     const hasLost = write.refusal === 'STALE_SEQ' && this.#deps.contacts.livingRival(write.id) !== undefined;
     return hasLost ? 'stored' : 'refused';
@@ -117,39 +168,52 @@ export class Writes {
 
   onAnnounceAnswered(version: EncodedContact, holder: EncodedContact, verdict: HolderVerdict): void {
     let write = this.#latest.get(version.id);
+    if (write === undefined) return;
+    // The present registration stands for all writes, even for a withdrawal after which a claim has registered the id again.
+    if (verdict === 'stored' && this.#deps.contacts.registrations.get(version.id) === version)
+      return this.#record(write, holder, verdict);
+    if (write.version !== version && this.#refusedVersions.has(version)) return;
     // Skip the writes that were made after this version.
     while (write !== undefined && (write.change === undefined || write.change > version.change))
       write = write.earlier;
     if (write !== undefined) this.#record(write, holder, verdict);
-    // A claim may have registered the id again, which makes a withdrawal needless.
-    else if (
-      verdict === 'stored' &&
-      this.#latest.has(version.id) &&
-      this.#deps.contacts.registrations.get(version.id) === version
-    )
-      this.#confirm(this.#latest.get(version.id));
   }
 
   onWithdrawalAnswered(withdrawal: EncodedContact, holder: EncodedContact, refusal?: FaultCode): void {
     const write = this.#latest.get(withdrawal.id);
-    if (write === undefined || this.#pendingWithdrawal(write.id) !== withdrawal) return;
+    if (write === undefined || this.#actions.pendingWithdrawal(write.id) !== withdrawal) return;
     // A holder that has another key's contact, or a later version, no longer has ours.
     this.#record(write, holder, refusal === undefined || CONFLICT_CODES.has(refusal) ? 'stored' : refusal);
+  }
+
+  /** Called when no further responses are awaited. */
+  countReceipts(id: ContactId): void {
+    let write = this.#latest.get(id);
+    while (write !== undefined && !(write.hasReceipt && write.refusal === undefined)) write = write.earlier;
+    this.#confirm(write);
+    this.dropUnsent(id);
   }
 
   /** Called when a registration has ended, which also ends its announce. */
   onUnregistered(id: ContactId): void {
     const latest = this.#latest.get(id);
     for (let write = latest; write?.change !== undefined; write = write.earlier)
-      if (write.isAddition && this.outcomeOf(write) === 'unconfirmed') write.refusal = 'SUPERSEDED';
+      if (write.isAddition && !write.hasReceipt && this.outcomeOf(write) === 'unconfirmed')
+        write.refusal = 'SUPERSEDED';
     // No other node has heard of the registration, so all of them agree with its end.
-    if (latest !== undefined && this.#pendingWithdrawal(id) === undefined) this.#confirm(latest);
+    if (latest !== undefined && this.#actions.pendingWithdrawal(id) === undefined) this.#confirm(latest);
   }
 
-  /** Called when a withdrawal is no longer retried. */
-  onWithdrawalEnded(id: ContactId): void {
-    const write = this.#latest.get(id);
-    if (write?.runningCalls === 0) this.#forget(write);
+  /** Forgets the writes for which no response will come, for example because their withdrawal has had its last retry. */
+  dropUnsent(id: ContactId): void {
+    if (
+      !this.#latest.has(id) ||
+      this.#deps.contacts.registrations.has(id) ||
+      this.#actions.pendingWithdrawal(id) !== undefined
+    )
+      return;
+    for (let write = this.#latest.get(id); write?.runningCalls === 0; write = write.earlier)
+      this.#forget(write);
   }
 
   /** Why a write is refused or unconfirmed. `write` is absent if the call has not got as far as making it. */
@@ -175,6 +239,7 @@ export class Writes {
     const outcome = this.outcomeOf(write);
     if (outcome === 'refused' && (write.change === undefined || write.refusal === 'SUPERSEDED'))
       reports.warn(this.errorOf(id, write));
+    if (outcome === 'unconfirmed') write.isOverdue = true;
     if (outcome !== 'unconfirmed' || !this.#isStillSent(write)) return;
     const isUnderWay = obstacle === 'deferred' || obstacle === 'passedOn';
     this.#overdue.set(id, true);
@@ -204,7 +269,11 @@ export class Writes {
   }
 
   #record(write: Write, holder: EncodedContact, verdict: HolderVerdict): void {
-    if (verdict === 'stored') return this.#confirm(write);
+    if (verdict === 'stored') {
+      write.hasReceipt = true;
+      if (!this.#actions.isSending(write.id)) this.countReceipts(write.id);
+      return;
+    }
     write.obstacle = verdict;
     if (!isRefusal(verdict) || PASSING_CODES.has(verdict)) return;
     const { options, routing } = this.#deps;
@@ -212,13 +281,16 @@ export class Writes {
     write.refusingHolders.add(holder.id);
     if (write.refusingHolders.size <= Math.min(options.replicas, routing.size) / 2) return;
     write.refusal = verdict;
-    if (write.runningCalls === 0) this.#forget(write);
+    if (write.runningCalls > 0) return;
+    // An undo must not run inside the send that has brought this response.
+    write.runningCalls++;
+    microtask(() => this.end(write));
   }
 
-  /** Records a receipt for the write, and so for all earlier ones. */
+  /** Marks the write as stored, and so all earlier ones. */
   #confirm(last: Write | undefined): void {
-    for (let write = last; write?.hasReceipt === false; write = write.earlier) {
-      write.hasReceipt = true;
+    for (let write = last; write?.isStored === false; write = write.earlier) {
+      write.isStored = true;
       if (write.later === undefined) this.#overdue.delete(write.id);
       if (write.runningCalls === 0) this.#forget(write);
     }
@@ -228,17 +300,18 @@ export class Writes {
   #isStillSent({ id, change, later }: Write): boolean {
     if (later !== undefined) return false;
     return change === undefined
-      ? this.#pendingWithdrawal(id) !== undefined
+      ? this.#actions.pendingWithdrawal(id) !== undefined
       : this.#deps.contacts.registrations.has(id);
   }
 
   #forget(write: Write): void {
-    const { id, earlier, later } = write;
+    const { id, version, earlier, later } = write;
+    if (write.refusal !== undefined && version !== undefined) this.#refusedVersions.add(version);
     if (earlier !== undefined) earlier.later = later;
     if (later !== undefined) {
       later.earlier = earlier;
       // Undoing the later write must not bring back a refused version.
-      if (write.refusal !== undefined && later.replaced !== undefined) later.replaced = write.replaced;
+      if (write.refusal !== undefined) inheritStateBefore(later, write);
     } else if (earlier !== undefined) {
       this.#latest.set(id, earlier);
     } else {
@@ -251,6 +324,11 @@ export class Writes {
 export function overtakenAdditionError(id: ContactId): DisgoverError {
   const detail = `${quoteId(id)} was unregistered before any other node had confirmed its new elements: await register first`;
   return new DisgoverError('SUPERSEDED', detail);
+}
+
+/** Makes undoing `later` undo `earlier` too, unless the id was unregistered between the two. */
+function inheritStateBefore(later: Write, earlier: Write): void {
+  if (later.before?.registration !== undefined) later.before = earlier.before ?? later.before;
 }
 
 function isRefusal(verdict: HolderVerdict): verdict is FaultCode {

@@ -135,6 +135,14 @@ export abstract class Call<Result> implements Caller {
     if (this.#state === 'queued') this.#runStep(this.firstStep);
   }
 
+  /** Begins the call at once, and so before any of the application's calls that are still queued. */
+  runInBackground(): void {
+    this.begin();
+    this.result.catch((error) => {
+      if (error?.code !== 'ERR_CLOSED') this.deps.reports.fault(error);
+    });
+  }
+
   resume(): void {
     if (this.#state === 'readyToContinue') this.#runStep(this.nextStep);
     else if (this.#state === 'readyToFail') this.#fail(this.#abortReason);

@@ -2,12 +2,11 @@
 
 import type { Contact } from '../../../../base/contracts/contact.js';
 import { DisgoverError } from '../../../../base/errors.js';
-import type { ContactId } from '../../../../base/id/contact-id.js';
 import { limits } from '../../../../base/limits.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
-import { NO_CALLER } from '../announce-queue.js';
 import type { Outcome } from './call.js';
 import { RegisterCall } from './register-call.js';
+import { endWithoutWithdrawal } from './unregister-call.js';
 
 export class SignedRegisterCall extends RegisterCall {
   #hasLookedUpOwner = false;
@@ -61,29 +60,15 @@ export class SignedRegisterCall extends RegisterCall {
     super.cleanUp(outcome);
     // A later call, or a listener of `displaced`, may have replaced or ended our registration.
     if (!this.hasMadeLatestChange || registrations.get(id) !== registration) return;
-    this.#endWithoutWithdrawal(id);
+    endWithoutWithdrawal(this.deps, id);
     this.#waitForName();
-  }
-
-  protected override rollBack(id: ContactId): void {
-    if (this.isRefused) this.#endWithoutWithdrawal(id);
-    else super.rollBack(id);
-  }
-
-  /** A withdrawal would also reach nodes beyond the holders, which would take our key for the owner's. */
-  #endWithoutWithdrawal(id: ContactId): void {
-    const { contacts, relayed, announcer } = this.deps;
-    const withdrawal = undefined;
-    contacts.release(id, withdrawal);
-    relayed.forget(id);
-    announcer.withdraw(id, withdrawal, NO_CALLER);
   }
 
   /** Repeats this call when the name is free. */
   #waitForName(): void {
     const { deps, input, lifetimeSeconds } = this;
     const ttlMs = lifetimeSeconds === undefined ? limits.registrationMs : 1_000 * lifetimeSeconds;
-    const register = () => this.runInBackground(new SignedRegisterCall(deps, input, { ttlMs }, 'internal'));
+    const register = () => new SignedRegisterCall(deps, input, { ttlMs }, 'internal').runInBackground();
     deps.signedNames.waitUntilFree(input.id, ttlMs, register);
   }
 }

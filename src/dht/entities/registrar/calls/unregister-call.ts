@@ -6,7 +6,7 @@ import { type ContactId, contactIdOf, isIdAlone } from '../../../../base/id/cont
 import { idOfName, warnIfBareName } from '../../../../base/id/name.js';
 import { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../../contact-input.js';
-import type { Caller } from '../announce-queue.js';
+import { type Caller, NO_CALLER } from '../announce-queue.js';
 import { Write } from '../writes.js';
 import type { CallDeps } from './call.js';
 import { WriteCall, type WriteMode } from './write-call.js';
@@ -35,6 +35,18 @@ export function endRegistration(
   announcer.withdraw(id, withdrawal, caller);
   writes.onUnregistered(id);
   return true;
+}
+
+/** For the name of another key. A withdrawal would also reach nodes beyond the holders, which would take our key for the owner's. */
+export function endWithoutWithdrawal(
+  { contacts, relayed, announcer, writes }: CallDeps,
+  id: ContactId,
+): void {
+  const withdrawal = undefined;
+  contacts.release(id, withdrawal);
+  relayed.forget(id);
+  announcer.withdraw(id, withdrawal, NO_CALLER);
+  writes.dropUnsent(id);
 }
 
 export class UnregisterCall extends WriteCall<boolean> {

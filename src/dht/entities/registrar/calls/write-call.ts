@@ -23,6 +23,7 @@ const MAX_PAUSE_MS = 1_000;
 export abstract class WriteCall<Result> extends Call<Result> {
   protected mode: WriteMode;
   protected write: Write | undefined;
+  protected hasTimedOut = false;
   #timeout: Alarm | undefined;
   #pauses = 0;
 
@@ -38,9 +39,6 @@ export abstract class WriteCall<Result> extends Call<Result> {
   /** The result if the time is up after the write was stored, while slower holders have yet to respond. */
   protected abstract resultSoFar(): Result;
 
-  /** Takes back a refused write, which is the latest of its id. */
-  protected undo(_write: Write): void {}
-
   /** Makes the outcome of `write` that of this call. */
   protected follow(write: Write | undefined): void {
     if (this.write !== undefined) this.deps.writes.end(this.write);
@@ -55,10 +53,7 @@ export abstract class WriteCall<Result> extends Call<Result> {
     const outcome = writes.outcomeOf(write);
     if (outcome === 'stored') return false;
     if (calls.closeError !== undefined) throw calls.closeError;
-    if (outcome === 'refused') {
-      if (write.later === undefined) this.undo(write);
-      throw writes.errorOf(write.id, write);
-    }
+    if (outcome === 'refused') throw writes.errorOf(write.id, write);
     // The default starts only now, because the first send may have been queued behind a million others.
     this.#startTimeout(limits.lookupMs);
     this.#resendLater(write);
@@ -98,12 +93,10 @@ export abstract class WriteCall<Result> extends Call<Result> {
   #onTimeout(): void {
     const { write } = this;
     const { writes } = this.deps;
+    if (write?.hasReceipt) writes.countReceipts(write.id);
     const outcome = write === undefined ? 'unconfirmed' : writes.outcomeOf(write);
-    if (write !== undefined && outcome === 'refused') {
-      this.onAbort(writes.errorOf(write.id, write));
-      if (write.later === undefined) this.undo(write);
-      return;
-    }
+    if (write !== undefined && outcome === 'refused') return this.onAbort(writes.errorOf(write.id, write));
+    this.hasTimedOut = true;
     this.mode = 'lenient';
     if (write !== undefined) writes.warnUnlessStored(write);
     this.settleEarly(() => {

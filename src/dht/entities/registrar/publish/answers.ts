@@ -74,7 +74,7 @@ export class Answers {
     }
     const holdsOtherContact = this.recordReturnedContact(ourContact, response, holder);
     if (holdsOtherContact && this.#suggestsOtherArbiter(ourContact, response))
-      this.#deps.onNotHeld(ourContact, holder, 'ARBITER_MISMATCH');
+      this.#onRefused(ourContact, holder, 'ARBITER_MISMATCH');
     this.#reportVerdicts(response, holder, sentContacts);
   }
 
@@ -121,16 +121,17 @@ export class Answers {
     if (response.dialBackFailed) this.#onHolderCannotReachUs(sentContacts, holder);
     for (const ourContact of contactsAt(response.declined, sentContacts))
       this.#onHolderFull(ourContact, holder);
-    for (const ourContact of contactsAt(response.setFull, sentContacts)) this.#onSetFull(ourContact, holder);
+    for (const ourContact of contactsAt(response.setFull, sentContacts))
+      this.#onRefused(ourContact, holder, 'SET_FULL');
     for (const ourContact of contactsAt(response.takenOver, sentContacts)) {
       this.#unstored.set(ourContact, 'CLAIM_LOST');
       this.handleRejection(ourContact, 'CLAIM_LOST');
     }
   }
 
-  #onSetFull(ourContact: EncodedContact, holder: EncodedContact): void {
-    this.#unstored.set(ourContact, 'SET_FULL');
-    this.#deps.onNotHeld(ourContact, holder, 'SET_FULL');
+  #onRefused(ourContact: EncodedContact, holder: EncodedContact, code: FaultCode): void {
+    this.#unstored.set(ourContact, code);
+    this.#deps.onNotHeld(ourContact, holder, code);
   }
 
   #onHolderCannotReachUs(sentContacts: readonly EncodedContact[], holder: EncodedContact): void {
@@ -215,7 +216,7 @@ export class Answers {
     const refusal = contacts.recordConflict(copy, holder);
     this.#reportIfInvalid(refusal, holder);
     if (refusal === undefined && arbitration.hasNoRoomFor(copy.contact, ourContact))
-      this.#onSetFull(ourContact, holder);
+      this.#onRefused(ourContact, holder, 'SET_FULL');
     return refusal;
   }
 

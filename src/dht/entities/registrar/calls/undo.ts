@@ -1,0 +1,22 @@
+// Takes back a write that the holders have refused.
+
+import { NO_CALLER } from '../announce-queue.js';
+import type { Write } from '../writes.js';
+import type { CallDeps } from './call.js';
+import { registerExactly } from './register-call.js';
+import { endWithoutWithdrawal, RollbackCall } from './unregister-call.js';
+
+export function undo(deps: CallDeps, { id, before, refusal }: Write): void {
+  const replaced = before?.registration;
+  if (replaced !== undefined) {
+    const { lifetimeSeconds } = replaced;
+    registerExactly(deps, replaced, NO_CALLER, { keepsStamp: true });
+    // A version with the default lifetime has just inherited that of the refused one.
+    replaced.lifetimeSeconds = lifetimeSeconds;
+  } else if (refusal === 'ID_KEY_MISMATCH') {
+    endWithoutWithdrawal(deps, id);
+  } else {
+    new RollbackCall(deps, id).runInBackground();
+  }
+  deps.contacts.restoreMerge(id, before?.merge);
+}
