@@ -83,5 +83,5 @@ export { Dials } from './base/links/dials.js';
 export { type MessageCarrier, MessageLink } from './base/links/message-link.js';
 export { WaitingFrames } from './base/links/waiting-frames.js';
 export { checkOptionNames, unknownName } from './base/option-names.js';
-export { canonicalJson, isSameJson } from './base/wire/json.js';
+export { canonicalJson, isSameJson, jsonBytesOf } from './base/wire/json.js';
 export { pemOf } from './io/files/pem.js';

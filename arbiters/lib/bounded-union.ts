@@ -4,6 +4,8 @@ import {
   canonicalText,
   compareText,
   described,
+  isSameJson,
+  jsonBytesOf,
   quote,
   Refusal,
   typeName,
@@ -20,14 +22,13 @@ export interface Bounds {
   readonly entryBytes: number;
 }
 
-/** An entry of a map or an item of a list. Its `key`, in canonical JSON, identifies it in the set. */
+/** An entry of a map or an item of a list. */
 interface Entry {
+  /** Identifies the entry in its set. For an item, it is the canonical JSON. */
   readonly key: string;
-  /** Canonical JSON. Empty for an item of a list. */
-  readonly value: string;
+  readonly value: unknown;
+  /** Includes two bytes for the colon and the comma. */
   readonly bytes: number;
-  /** `[key, value]`, or the item. */
-  readonly source: unknown;
 }
 
 interface Entries {
@@ -46,8 +47,11 @@ export function boundedUnion({ maxEntries, maxBytes, entryBytes }: Bounds): Fiel
     const fitting = [...byKey.values()].filter(({ bytes }) => bytes <= entryBytes);
     const hasRoom = byKey.size <= maxEntries && bytesOf(fitting) < maxBytes - entryBytes;
     if (hasRoom && fitting.length === byKey.size) return entries;
-    const ranked = fitting.map((entry) => ({ entry, hash: hashOf(entry.key) }));
-    ranked.sort((a, b) => a.hash - b.hash || compareText(a.entry.key, b.entry.key));
+    const ranked = fitting.map((entry) => {
+      const text = isMap ? JSON.stringify(entry.key) : entry.key;
+      return { entry, text, hash: hashOf(text) };
+    });
+    ranked.sort((a, b) => a.hash - b.hash || compareText(a.text, b.text));
     const kept = new Map<string, Entry>();
     let bytes = 0;
     for (const { entry } of ranked) {
@@ -60,13 +64,13 @@ export function boundedUnion({ maxEntries, maxBytes, entryBytes }: Bounds): Fiel
 
   function merge(incumbent: unknown, candidate: unknown): unknown {
     const current = entriesOf(incumbent);
-    const arriving = entriesOf(candidate);
+    const arriving = candidate === incumbent ? current : entriesOf(candidate);
     if (current === undefined || arriving === undefined) {
       const lone = current ?? arriving;
       return lone && written(bounded(lone));
     }
     // Bound each side first, so that an oversized value cannot beat one that fits.
-    const result = bounded(joined(bounded(current), bounded(arriving)));
+    const result = bounded(current === arriving ? current : joined(bounded(current), bounded(arriving)));
     // A list is written anew, which sorts it.
     if (result.isMap && result === current) return incumbent;
     return result.isMap && result === arriving ? candidate : written(result);
@@ -76,6 +80,7 @@ export function boundedUnion({ maxEntries, maxBytes, entryBytes }: Bounds): Fiel
     maxBytes,
     merge: withSets(described(merge, `union ${canonicalText({ maxEntries, maxBytes })}`), isSet),
     countDropped(merged, value) {
+      if (hasAllKeys(merged, value)) return 0;
       const [kept, given] = [entriesOf(merged), entriesOf(value)];
       if (kept === undefined || kept.isMap !== given?.isMap) return 0;
       const missing = [...given.byKey.keys()].filter((key) => !kept.byKey.has(key));
@@ -92,7 +97,7 @@ export function boundedUnion({ maxEntries, maxBytes, entryBytes }: Bounds): Fiel
       if (oversized !== undefined)
         return new Refusal(
           'CONTACT_TOO_LARGE',
-          `the element ${quote(nameOf(oversized))} takes ${oversized.bytes} B, and one element may take ${entryBytes} B`,
+          `the element ${quote(nameOf(oversized, entries))} takes ${oversized.bytes} B, and one element may take ${entryBytes} B`,
         );
       const [given, fitting] = [entries.byKey.size, bounded(entries).byKey.size];
       if (fitting === given) return undefined;
@@ -114,13 +119,21 @@ export function sizeOf(set: unknown): { readonly entries: number; readonly bytes
 export function difference(set: unknown, other: unknown): unknown {
   const [entries, others] = [entriesOf(set), entriesOf(other)];
   if (entries === undefined || entries.isMap !== others?.isMap) return set;
-  const left = [...entries.byKey].filter(([key, { value }]) => others.byKey.get(key)?.value !== value);
+  const left = [...entries.byKey].filter(
+    ([key, { value }]) => !isSameJson(others.byKey.get(key)?.value, value),
+  );
   return written({ isMap: entries.isMap, byKey: new Map(left) });
 }
 
 /** The key or item as the application wrote it, or its JSON if it is not a string. */
-function nameOf({ key }: Entry): string {
-  return key.startsWith('"') ? JSON.parse(key) : key;
+function nameOf({ key, value }: Entry, { isMap }: Entries): string {
+  return !isMap && typeof value === 'string' ? value : key;
+}
+
+/** Whether both are maps, and the first has all keys of the second. */
+function hasAllKeys(set: unknown, other: unknown): boolean {
+  if (!isSet(set) || !isSet(other) || Array.isArray(other)) return false;
+  return Object.keys(other).every((key) => Object.hasOwn(set, key));
 }
 
 function bytesOf(entries: readonly Entry[]): number {
@@ -144,7 +157,8 @@ function joined(a: Entries, b: Entries): Entries {
 }
 
 function compareValues(a: Entry, b: Entry): number {
-  return a.bytes - b.bytes || compareText(a.value, b.value);
+  if (isSameJson(a.value, b.value)) return 0;
+  return a.bytes - b.bytes || compareText(canonicalText(a.value), canonicalText(b.value));
 }
 
 function isSet(value: unknown): value is object {
@@ -168,36 +182,39 @@ function entriesOf(value: unknown): Entries | undefined {
 }
 
 function isDeeplyFrozen(value: unknown): boolean {
-  return !isSet(value) || (Object.isFrozen(value) && Object.values(value).every(isDeeplyFrozen));
+  if (!isSet(value)) return true;
+  for (const key in value) if (!isDeeplyFrozen(value[key as keyof object])) return false;
+  return Object.isFrozen(value);
 }
 
-function readEntries(value: object): Entries {
-  const isMap = !Array.isArray(value);
+function readEntries(set: object): Entries {
   // This throws for the keys that no contact may have.
-  if (FORBIDDEN_KEYS.some((key) => Object.hasOwn(value, key))) canonicalText(value);
-  const entries = isMap
-    ? Object.entries(value).map((pair) => entryOf(canonicalText(pair[0]), canonicalText(pair[1]), pair))
-    : value.map((item) => entryOf(canonicalText(item), '', item));
-  return { isMap, byKey: new Map(entries.map((entry) => [entry.key, entry])) };
+  if (FORBIDDEN_KEYS.some((key) => Object.hasOwn(set, key))) canonicalText(set);
+  const byKey = new Map<string, Entry>();
+  if (Array.isArray(set))
+    for (const value of set) {
+      const key = canonicalText(value);
+      byKey.set(key, { key, value, bytes: jsonBytesOf(value) + 2 });
+    }
+  else
+    for (const key of Object.keys(set)) {
+      const value = set[key as keyof object];
+      byKey.set(key, { key, value, bytes: jsonBytesOf(key) + jsonBytesOf(value) + 2 });
+    }
+  return { isMap: !Array.isArray(set), byKey };
 }
 
-/** Two bytes for the colon and the comma. */
-function entryOf(key: string, value: string, source: unknown): Entry {
-  return { key, value, bytes: lengthOf(key) + lengthOf(value) + 2, source };
+/** A map with sorted keys is quicker to encode. */
+function written({ isMap, byKey }: Entries): unknown {
+  const keys = [...byKey.keys()];
+  if (!isMap) return keys.sort(compareText).map((key) => byKey.get(key)?.value);
+  const map: Record<string, unknown> = {};
+  for (const key of keys.sort()) map[key] = byKey.get(key)?.value;
+  return map;
 }
 
 /** Most text is ASCII, which need not be encoded. */
 const ASCII = /^[ -~]*$/;
-
-function lengthOf(text: string): number {
-  return ASCII.test(text) ? text.length : utf8(text).length;
-}
-
-function written({ isMap, byKey }: Entries): unknown {
-  const entries = [...byKey.values()];
-  if (isMap) return Object.fromEntries(entries.map(({ source }) => source as [string, unknown]));
-  return entries.sort((a, b) => compareText(a.key, b.key)).map(({ source }) => source);
-}
 
 /** 32-bit FNV-1a (draft-eastlake-fnv). */
 function hashOf(text: string): number {

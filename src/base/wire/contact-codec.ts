@@ -11,8 +11,10 @@ import { type Key, keyOf } from '../id/key.js';
 import { limits } from '../limits.js';
 import {
   canonicalJson,
+  canonicalJsonOfValid,
   canonicalJsonWithout,
   copyOfJson,
+  frozenCopyOf,
   hasTooManyEntries,
   isSameJson,
   parseCanonicalJson,
@@ -36,6 +38,15 @@ interface Bounds {
 
 const CONTACT: Bounds = { maxBytes: limits.contactBytes, maxEntries: limits.jsonKeys };
 const LARGE_SET: Bounds = { maxBytes: limits.largeSetBytes, maxEntries: limits.largeSetEntries };
+
+/**
+ * What is known about the bytes of a large set, which are all that a holder stores. The next merge then need not validate
+ * them, nor parse them unless the garbage collector has taken the parsed form. An entry goes with its byte array.
+ */
+const largeSets = new WeakMap<
+  Uint8Array,
+  { readonly isCanonical: boolean; readonly parsed: WeakRef<Contact> | undefined }
+>();
 
 /** Returns the given object from its constructor, so that a subclass adds private fields to that object. */
 class Carrier {
@@ -116,7 +127,8 @@ export class EncodedContact {
   /** Like `ofBytes`, for a large set. */
   static ofLargeSet(bytes: Uint8Array): EncodedContact {
     const contact = new EncodedContact(bytes);
-    contact.#marks = LARGE;
+    const known = largeSets.get(bytes);
+    contact.#marks = LARGE | (known?.isCanonical ? CANONICAL : 0);
     return contact;
   }
 
@@ -142,9 +154,24 @@ export class EncodedContact {
 
   /** Like `encode`, but the contact may be a large set. */
   static encodeMerge(contact: unknown): EncodedContact | Refusal {
-    const encoded = EncodedContact.#encodeWithin(LARGE_SET, contact);
+    return EncodedContact.#markIfLarge(EncodedContact.#encodeWithin(LARGE_SET, contact), contact);
+  }
+
+  /** Like `encodeMerge`, for a contact that needs no validation, because it is made of the values of valid ones. */
+  static encodeValidMerge({ id, ...fields }: Contact): EncodedContact | Refusal {
+    const json = canonicalJsonOfValid(fields);
+    const encoded = EncodedContact.ofCanonical(id as ContactId, json, fields.data, LARGE_SET.maxBytes);
+    if (encoded instanceof EncodedContact && encoded.bytes.length > limits.contactBytes)
+      encoded.#parsed = ParsedHere.contactOf(encoded, frozenCopyOf(fields) as object);
+    return EncodedContact.#markIfLarge(encoded, fields);
+  }
+
+  static #markIfLarge(encoded: EncodedContact | Refusal, contact: unknown): EncodedContact | Refusal {
     if (encoded instanceof Refusal) return encoded;
-    if (encoded.bytes.length > limits.contactBytes || hasTooManyEntries(contact)) encoded.#marks |= LARGE;
+    if (encoded.bytes.length > limits.contactBytes || hasTooManyEntries(contact)) {
+      encoded.#marks |= LARGE;
+      encoded.#rememberIfLarge();
+    }
     return encoded;
   }
 
@@ -226,13 +253,28 @@ export class EncodedContact {
   /** The deeply frozen contact, or why the bytes are invalid. The result is cached until `forgetParsed`. */
   parse(): Contact | Refusal {
     if (this.#parsed === undefined || typeof this.#parsed === 'string') {
+      const known = this.isLarge ? largeSets.get(this.bytes)?.parsed?.deref() : undefined;
+      if (known !== undefined) {
+        this.#parsed = ParsedHere.contactOf(this, known);
+        return this.#parsed;
+      }
       const json = this.#parsed ?? this.#canonicalText();
       this.#parsed =
         json === undefined
           ? parseContact(this)
           : ParsedHere.contactOf(this, parseCanonicalJson(json) as object);
+      this.#rememberIfLarge();
     }
     return this.#parsed;
+  }
+
+  #rememberIfLarge(): void {
+    const parsed = this.#parsed;
+    if (!this.isLarge || parsed instanceof Refusal) return;
+    largeSets.set(this.bytes, {
+      isCanonical: (this.#marks & CANONICAL) > 0,
+      parsed: typeof parsed === 'object' ? new WeakRef(parsed) : undefined,
+    });
   }
 
   /** All addresses, including those of relays. Empty if the contact is invalid. */
@@ -289,7 +331,7 @@ export class EncodedContact {
 
   /** Whether both have the same content. The order of keys in the JSON does not matter. */
   equals(other: EncodedContact): boolean {
-    if (equalBytes(this.bytes, other.bytes)) return true;
+    if (this.bytes === other.bytes || equalBytes(this.bytes, other.bytes)) return true;
     // `other` may belong to another copy of the package, if a cluster of one copy extends a node of the other.
     if (#marks in other && (this.#marks & other.#marks & CANONICAL) > 0) return false;
     if (this.id !== other.id || this.isLarge !== other.isLarge) return false;

@@ -9,12 +9,15 @@ import { copyOf } from './slab.js';
 import { describeUtf8Error, jsonErrorPosition } from './syntax-errors.js';
 
 const LONE_SURROGATE = /[\ud800-\udfff]/u;
+const QUOTE = 0x22;
 const NOTHING: readonly string[] = Object.freeze([]);
 /** Strings that need no escaping. */
 const AS_IT_IS = /^[ !#-[\]-~]*$/;
 /** Caches validated, encoded keys. Contacts use few distinct ones. Bounded by limits.jsonKeysWritten. */
 const keysWritten = new Map<string, string>();
 const FORBIDDEN: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
+
+type Fields = Readonly<Record<string, unknown>>;
 
 /** The state of one call that writes JSON. */
 interface Writing {
@@ -46,9 +49,49 @@ export function canonicalJsonWithout(
   });
 }
 
+/** `canonicalJson` for a value that is known to be valid. It is several times faster if most keys are sorted already. */
+export function canonicalJsonOfValid(value: unknown): string {
+  if (hasSortedKeys(value)) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(canonicalJsonOfValid)}]`;
+  const keys = Object.keys(value as Fields).sort();
+  return `{${keys.map((key) => `${JSON.stringify(key)}:${canonicalJsonOfValid((value as Fields)[key])}`)}}`;
+}
+
+function hasSortedKeys(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return true;
+  if (Array.isArray(value)) return value.every(hasSortedKeys);
+  const keys = Object.keys(value);
+  for (let i = 1; i < keys.length; i++) if ((keys[i] as string) < (keys[i - 1] as string)) return false;
+  return keys.every((key) => hasSortedKeys((value as Fields)[key]));
+}
+
+/** The size of a value's JSON in UTF-8. */
+export function jsonBytesOf(value: unknown): number {
+  if (typeof value === 'string')
+    return AS_IT_IS.test(value) ? value.length + 2 : utf8(JSON.stringify(value)).length;
+  if (typeof value !== 'object' || value === null) return String(value).length;
+  let bytes = 1;
+  if (Array.isArray(value)) for (const item of value) bytes += jsonBytesOf(item) + 1;
+  else
+    for (const key of Object.keys(value)) {
+      const item = (value as Fields)[key];
+      if (item !== undefined) bytes += jsonBytesOf(key) + jsonBytesOf(item) + 2;
+    }
+  return Math.max(bytes, 2);
+}
+
 /** Parses JSON that this process wrote, without validation, and freezes it deeply. */
 export function parseCanonicalJson(text: string): unknown {
   return freeze(JSON.parse(text));
+}
+
+/** What parsing the value's canonical JSON would give. Its frozen objects must be parsed ones, and are reused. */
+export function frozenCopyOf(value: unknown): unknown {
+  if (Object.isFrozen(value)) return value;
+  if (Array.isArray(value)) return Object.freeze(value.map(frozenCopyOf));
+  const copy: Record<string, unknown> = {};
+  for (const key of Object.keys(value as Fields).sort()) copy[key] = frozenCopyOf((value as Fields)[key]);
+  return Object.freeze(copy);
 }
 
 /** A mutable deep copy of a JSON value. */
@@ -115,11 +158,19 @@ function readJson(bytes: Uint8Array, maxEntries: number = limits.jsonKeys): unkn
   } catch {
     return new Refusal('BAD_JSON', `position ${jsonErrorPosition(text)}`);
   }
-  // A test that spares most contacts the search for duplicates. Longer text may be too deep for it.
-  const isCanonical = text.length <= limits.contactBytes && JSON.stringify(value) === text;
-  const duplicate = isCanonical ? undefined : duplicateKey(text);
+  const keyCount = refusalOf(() => freezeChecked(value, '', 0, maxEntries));
+  // This test spares nearly all contacts the search for duplicates.
+  const duplicate = keyCount === mostKeysIn(text) ? undefined : duplicateKey(text);
   if (duplicate !== undefined) return new Refusal('DUPLICATE_KEY', duplicate);
-  return refusalOf(() => freezeChecked(value, '', 0, maxEntries)) ?? value;
+  return keyCount instanceof Refusal ? keyCount : value;
+}
+
+/** An upper bound for the number of keys in JSON. The colon of each follows a quote or white space. */
+function mostKeysIn(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf(':'); at >= 0; at = text.indexOf(':', at + 1))
+    if (text.charCodeAt(at - 1) <= QUOTE) count++;
+  return count;
 }
 
 function refusalOf<Result>(run: () => Result): Result | Refusal {
@@ -248,23 +299,27 @@ function freeze(value: unknown): unknown {
   return Object.freeze(value);
 }
 
-function freezeChecked(value: unknown, path: string, depth: number, maxEntries: number): void {
-  if (typeof value === 'string') return checkString(value, path);
-  if (typeof value === 'number') return checkNumber(value, path);
-  if (typeof value !== 'object' || value === null) return;
+/** Returns the number of keys at all depths. */
+function freezeChecked(value: unknown, path: string, depth: number, maxEntries: number): number {
+  if (typeof value === 'string') checkString(value, path);
+  else if (typeof value === 'number') checkNumber(value, path);
+  if (typeof value !== 'object' || value === null) return 0;
   checkDepth(depth + 1, path);
+  let keyCount = 0;
   if (Array.isArray(value)) {
     checkCount(value.length, maxEntries, 'items', path);
-    for (let i = 0; i < value.length; i++) freezeChecked(value[i], `${path}[${i}]`, depth + 1, maxEntries);
+    for (let i = 0; i < value.length; i++)
+      keyCount += freezeChecked(value[i], `${path}[${i}]`, depth + 1, maxEntries);
   } else {
-    const entries = Object.entries(value);
-    checkCount(entries.length, maxEntries, 'keys', path);
-    for (const [key, item] of entries) {
+    const keys = Object.keys(value);
+    checkCount(keys.length, maxEntries, 'keys', path);
+    for (const key of keys) {
       checkKey(key, path);
-      freezeChecked(item, within(path, key), depth + 1, maxEntries);
+      keyCount += 1 + freezeChecked((value as Fields)[key], within(path, key), depth + 1, maxEntries);
     }
   }
   Object.freeze(value);
+  return keyCount;
 }
 
 function checkString(text: string, path: string): void {

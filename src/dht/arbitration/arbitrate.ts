@@ -32,6 +32,7 @@ interface ArbiterState {
   /** True for built-in arbiters. They need no clones of their arguments (bench: `micro arbiters`). */
   readonly isReadOnly: boolean;
   readonly mayMerge: boolean;
+  readonly isGSet: boolean;
   /** True once the arbiter has returned a merge: a contact that differs from both of its arguments. */
   hasMerged: boolean;
   faultsInARow: number;
@@ -126,8 +127,7 @@ export class Arbitration {
    * arbiter may describe one server, such as one with a `union` of tags.
    */
   outlivesHost(contact: EncodedContact): boolean {
-    const { arbiter, mayMerge } = this.#stateFor(contact.id);
-    return mayMerge && descriptionOf(arbiter)?.startsWith('g-set ') === true && this.isGrowOnlySet(contact);
+    return this.#stateFor(contact.id).isGSet && this.isGrowOnlySet(contact);
   }
 
   /**
@@ -213,7 +213,11 @@ export class Arbitration {
     incumbent: EncodedContact | undefined,
     candidate: EncodedContact,
   ): EncodedContact {
-    const encoded = encodeResult(result, candidate, state.arbiter.largeSet !== undefined);
+    const { largeSet } = state.arbiter;
+    const encoded =
+      state.isGSet && largeSet
+        ? EncodedContact.encodeValidMerge(result as Contact)
+        : encodeResult(result, candidate, largeSet !== undefined);
     if (encoded instanceof Refusal) return this.#recordFault(state, encoded, incumbent, candidate);
     if (incumbent?.equals(encoded)) return this.#recordSuccess(state, incumbent);
     if (candidate.equals(encoded)) return this.#recordSuccess(state, candidate);
@@ -231,7 +235,16 @@ export class Arbitration {
     const description = descriptionOf(arbiter);
     const isReadOnly = description !== undefined;
     const mayMerge = !NEVER_MERGES.test(description ?? '');
-    const state = { arbiter, isReadOnly, mayMerge, hasMerged: false, faultsInARow: 0, pausedUntil: 0 };
+    const isGSet = description?.startsWith('g-set ') === true;
+    const state = {
+      arbiter,
+      isReadOnly,
+      mayMerge,
+      isGSet,
+      hasMerged: false,
+      faultsInARow: 0,
+      pausedUntil: 0,
+    };
     this.#states.push(state);
     return state;
   }

@@ -2,8 +2,32 @@ import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { Refusal } from '../../../src/base/errors.js';
 import { utf8 } from '../../../src/base/id/bytes.js';
-import { canonicalJson, parseJson } from '../../../src/base/wire/json.js';
+import {
+  canonicalJson,
+  canonicalJsonOfValid,
+  frozenCopyOf,
+  jsonBytesOf,
+  parseJson,
+} from '../../../src/base/wire/json.js';
 import { expectRefusal } from '../../support/expect-code.js';
+
+describe('the shortcuts for valid JSON', () => {
+  it('agree with canonicalJson', () => {
+    const unsorted = { b: [{ z: null, y: {} }, []], 10: 'é\n"', 9: -1.5e-7, '😀': true, '\uffff': false };
+    for (const value of [unsorted, { a: unsorted }, [1, unsorted], { a: 1, b: [2] }, '', 0]) {
+      const text = canonicalJson(value) as string;
+      expect(canonicalJsonOfValid(value)).to.equal(text);
+      expect(jsonBytesOf(value)).to.equal(utf8(text).length);
+      expect(JSON.stringify(frozenCopyOf(value))).to.equal(JSON.stringify(JSON.parse(text)));
+    }
+  });
+
+  it('overlook no duplicate key, and take no colon in a string for one', () => {
+    for (const space of ['', ' ', '\t', '\n', '\r'])
+      expect(parseJson(utf8(`{"a":1,"a"${space}:2}`))).to.have.property('code', 'DUPLICATE_KEY');
+    expect(parseJson(utf8('{"a":": :"}'))).to.deep.equal({ a: ': :' });
+  });
+});
 
 describe('canonicalJson', () => {
   it('takes plain data of another realm, but no instances of its classes', () => {
