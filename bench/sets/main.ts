@@ -6,14 +6,15 @@ import { gate } from '../../test/support/runs/figures.js';
 import { choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
 import { record } from '../../test/support/runs/results.js';
 import { UsageError } from '../../test/support/runs/usage-error.js';
+import { bytesOfChanges, timeOfChanges } from './changes.js';
 import { besideRelease, fillAndReplace } from './pools.js';
 import { overSlowLink } from './slow-link.js';
 import { smallContacts } from './small-contacts.js';
 
-const PARTS = ['plain', 'cluster', 'slow', 'mixed', 'small'] as const;
+const PARTS = ['plain', 'cluster', 'slow', 'bytes', 'mixed', 'small', 'time'] as const;
 
 export const flags = {
-  parts: choices(PARTS, '`slow` needs root, and `mixed` and `small` need --released', [
+  parts: choices(PARTS, '`slow` needs root, and the last three need --released', [
     'plain',
     'cluster',
   ] as const),
@@ -22,7 +23,7 @@ export const flags = {
   replicas: integer(2, 20, 'of the set', 20),
   kbits: integer(100, 1_000_000, 'a second, on the slow link', 2_000),
   seed: seed(1),
-  released: text('a built clone of release 0.7.0'),
+  released: text('a built clone of an earlier release, such as 0.7.0 for `mixed`'),
   json: file('where the figures are written'),
 };
 
@@ -30,15 +31,17 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   const parts: readonly (typeof PARTS)[number][] = given.parts;
   if (parts.includes('slow') && !enterNamespace()) return;
   const packages = () => {
-    if (given.released === undefined) throw new UsageError('--parts: mixed and small need --released');
+    if (given.released === undefined) throw new UsageError('--parts: mixed, small and time need --released');
     return packagesOf(given.released, '');
   };
   const runs = {
     plain: () => fillAndReplace(given, false),
     cluster: () => fillAndReplace(given, true),
     slow: () => overSlowLink(given),
+    bytes: () => bytesOfChanges(given.seed),
     mixed: () => besideRelease(given, packages().old),
     small: () => smallContacts(packages()),
+    time: () => timeOfChanges(packages(), given.seed),
   };
   const results: Record<string, unknown> = {};
   for (const part of parts) results[part] = gate(part, await runs[part]());

@@ -8,7 +8,7 @@ import { limits } from '../base/limits.js';
 import { microtask } from '../base/microtask.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
-import { extensionTags } from '../base/wire/layout.js';
+import { DIGEST_HASH_BYTES, extensionTags } from '../base/wire/layout.js';
 import { isAnnouncing, type Part, type Reply, type Request } from '../base/wire/messages.js';
 import type { Session } from './session/session.js';
 
@@ -262,9 +262,12 @@ function roomBeside(message: Carrier): number {
       return message.question === undefined && !message.digests?.length ? limits.partsBytes : 0;
     case 'pong':
       return message.confirmation === undefined ? limits.partsBytes - (message.confirmed?.length ?? 0) : 0;
-    case 'findNode':
-      if (isAnnouncing(message) || message.share?.ids.length) return 0;
-      return limits.partsBytes - ((message.freshness ?? message.share) ? limits.envelopeBytes : 0);
+    case 'findNode': {
+      const { freshness, share, known = [], has = [] } = message;
+      if (isAnnouncing(message) || share?.ids.length) return 0;
+      const listBytes = 4 * known.length + DIGEST_HASH_BYTES * has.length;
+      return limits.partsBytes - listBytes - ((freshness ?? share) ? limits.envelopeBytes : 0);
+    }
     case 'nodes': {
       const { exact, contacts, conflicts, copy, declined } = message;
       let room = limits.frameBytes - 2 * limits.envelopeBytes - (exact?.contact.bytes.length ?? 0);

@@ -141,6 +141,8 @@ const pledged = fc.record({
   refused: fc.array(fc.nat(TOKENS_AT_ONCE - 1), { maxLength: 4 }),
 });
 
+const has = fc.array(fc.uint8Array({ minLength: 16, maxLength: 16 }), { maxLength: 2 });
+
 export const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record(
     {
@@ -158,11 +160,18 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
   ),
   fc.record({ type: fc.constant('close' as const), code }),
   fc.record(
-    { type: fc.constant('ping' as const), requestId, id: idBytes, question, book },
+    { type: fc.constant('ping' as const), requestId, id: idBytes, question, book, has },
     { requiredKeys: ['type', 'requestId', 'id'] },
   ),
   fc.record(
-    { type: fc.constant('pong' as const), requestId, contact: encodedContact, confirmation, pledged },
+    {
+      type: fc.constant('pong' as const),
+      requestId,
+      contact: encodedContact,
+      confirmation,
+      pledged,
+      isSame: flag,
+    },
     { requiredKeys: ['type', 'requestId'] },
   ),
   fc.record(
@@ -178,6 +187,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       share,
       known: fc.array(fc.nat(2 ** 32 - 1), { maxLength: 30 }),
       resumes: flag,
+      has,
       closing: fc.record({ withdrawsAll: fc.boolean() }),
     },
     { requiredKeys: ['type', 'requestId', 'target', 'announced', 'withdrawn'] },
@@ -195,6 +205,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       declined: indexes,
       takenOver: indexes,
       notHeld: indexes,
+      same: fc.record({ place: fc.nat(255), ttlSeconds: u32, isConflict: fc.boolean() }),
       unsure: fc.constantFrom(...UNSURE),
       hasMore: flag,
       withdrewAll: flag,

@@ -65,7 +65,7 @@ export class Finding extends LookupNetwork {
       },
       handoff: { receiver: { unconfirmedCopiesOf: () => [] }, awaitPendingCopies: () => undefined },
       outOfReach: { isDivided: false, hasNodes: async () => false },
-      roundTrip: { deadlineMs: 500 },
+      roundTrip: { isLocal: false, deadlineMs: 500 },
       notices: { notifyLoser: (loser) => this.told.push(loser) },
       reports: { refused: (_from, refusal) => this.refusals.push(refusal) },
     });

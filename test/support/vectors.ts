@@ -70,6 +70,7 @@ export function messageOf(vector: MessageVector): Message {
     word,
     suspect,
     book,
+    has,
     ...rest
   } = vector;
   return {
@@ -87,6 +88,7 @@ export function messageOf(vector: MessageVector): Message {
     ...(handedOver !== undefined && { handedOver: (handedOver as Json[]).map(withContact) }),
     ...(word !== undefined && { confirmation: confirmationOf(word as Json) }),
     ...(book !== undefined && { book: withTokens(book as BookChanges, 'hex', 'binary') }),
+    ...(has !== undefined && { has: (has as string[]).map(bytesOfHex) }),
     ...(target !== undefined && { target: targetOf(target as Json) }),
     ...(exact !== undefined && {
       exact: { ...exact, contact: EncodedContact.encodeMerge((exact as Json).contact) },

@@ -228,6 +228,8 @@ def frame(message, ending=NONE):
             tagged.append((4, contacts16([message['suspect']])[2:]))
         if 'book' in message:
             tagged.append((6, book(message['book'])))
+        if 'has' in message:
+            tagged.append((7, bytes.fromhex(''.join(message['has']))))
         if tagged:
             ending = parts(*tagged)
         return u8(0x10) + request_id + short(id_bytes(message['id'])) + ending
@@ -267,6 +269,8 @@ def frame(message, ending=NONE):
             tagged.append((16, b''.join(u32(prefix) for prefix in message['known'])))
         if message.get('resumes'):
             tagged.append((17, b''))
+        if 'has' in message:
+            tagged.append((18, bytes.fromhex(''.join(message['has']))))
         if tagged:
             ending = parts(*tagged)
         return u8(0x11) + request_id + where + contacts16(message['announced']) + contacts16(message['withdrawn']) + ending
@@ -275,7 +279,7 @@ def frame(message, ending=NONE):
         if 'confirmed' in message:
             ending = parts((1, bytes(message['confirmed'])))
         if 'word' in message:
-            ending = parts((2, word(message['word'])))
+            ending = parts((2, word(message['word'])), *([(6, b'')] if message.get('isSame') else []))
         if 'news' in message:
             ending = parts((3, u8(message['news']['isLeased']) + id_list(message['news']['changed'])))
         if 'heardMs' in message:
@@ -317,6 +321,9 @@ def frame(message, ending=NONE):
             flags.append((16, b''.join(u16(index) for index in message['setFull'])))
         if 'notHeld' in message:
             flags.append((17, b''.join(u16(index) for index in message['notHeld'])))
+        if 'same' in message:
+            same = message['same']
+            flags.append((18, u8(same['place']) + u32(same['ttlSeconds']) + u8(same['isConflict'])))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -745,6 +752,11 @@ def frames():
         ('NODES with a large set', {**NODES, 'exact': {'contact': padded(3073), 'ttlSeconds': 60}, 'copy': {'stamp': 0, 'ageMs': 0, 'isMerge': True, 'silence': 'none'}}),
         ('NODES whose sets have no room for two announced contacts', {**NODES, 'setFull': [0, 511]}),
         ('NODES that has not stored two announced contacts', {**NODES, 'notHeld': [0, 511]}),
+        ('PING that names the copy in question', {**PING, 'question': {'isOutranked': False}, 'has': [hashlib.sha256(contact(ACTOR)).hexdigest()[:32]]}),
+        ('PONG whose contact is the named one', {**PONG, 'word': WORD, 'isSame': True}),
+        ('FIND-NODE that names two values', {**FIND, 'has': [hashlib.sha256(contact(value)).hexdigest()[:32] for value in (ACTOR, padded(3073))]}),
+        ('NODES whose value is the second named one', {**NODES, 'copy': {'stamp': 0, 'ageMs': 0, 'isMerge': True, 'silence': 'none'}, 'same': {'place': 2, 'ttlSeconds': 60, 'isConflict': False}}),
+        ('NODES whose value is also its only conflict', {**NODES, 'exact': {'contact': ACTOR, 'ttlSeconds': 60}, 'same': {'place': 0, 'ttlSeconds': 60, 'isConflict': True}}),
         ('NODES of a node that has just voted on a take-over', {**NODES, 'untouchedMs': 0}),
         ('PONG of the owner of a claim', {**PONG, 'contact': ACTOR, 'word': {**WORD, 'isOwner': True}}),
         ('HELLO with a quorum and a longest lease', {**HELLO, 'quorum': 3, 'maxLeaseMs': 1200000}),

@@ -6,6 +6,7 @@ import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type FindNode, isAnnouncing, type Nodes } from '../../base/wire/messages.js';
 import { reachOf } from '../../base/wire/reach.js';
+import { shortenNodes } from '../../base/wire/same-values.js';
 import type { Session } from '../../net/session/session.js';
 import type { HeldContacts } from '../entities/contacts/held-contacts.js';
 import { type AbridgeDeps, abridgeSets } from '../entities/holder/abridge-sets.js';
@@ -51,7 +52,9 @@ export function answerFindNode(request: FindNode, session: Session, deps: FindNo
 function answerWith(before: Taken, request: FindNode, session: Session, deps: FindNodeDeps): Answer {
   if (before instanceof Refusal) return before;
   const nodes = (outcome: Outcome | Refusal) =>
-    outcome instanceof Refusal ? outcome : nodesOf(request, session, deps, outcome, before);
+    outcome instanceof Refusal
+      ? outcome
+      : shortenNodes(nodesOf(request, session, deps, outcome, before), request.has);
   const needsReplicas = request.isJoining && request.share === undefined && !session.isGuest;
   if (needsReplicas) deps.handoff.reconciler.onNodeJoined(session.peer as EncodedContact);
   if (request.isJoining && !session.isGuest) deps.takeoverVotes.onNodeJoining(session.peer as EncodedContact);

@@ -14,6 +14,7 @@ import type {
   Question,
   WatchNotices,
 } from '../../base/wire/messages.js';
+import { shortenPong } from '../../base/wire/same-values.js';
 import type { Session } from '../../net/session/session.js';
 
 export interface PingDeps {
@@ -46,7 +47,7 @@ export interface PingDeps {
 }
 
 export function answerPing(
-  { requestId, id, digests, question, poll, suspect, probe, book }: Ping,
+  { requestId, id, digests, question, has, poll, suspect, probe, book }: Ping,
   asker: Session,
   {
     self,
@@ -79,7 +80,7 @@ export function answerPing(
   }
   const node = self.contact;
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
-  const pong = (answer?: HostAnswer): Pong => ({ type: 'pong', requestId, ...answer });
+  const pong = (answer?: HostAnswer): Pong => shortenPong({ type: 'pong', requestId, ...answer }, has);
   const asked = contactIdOfBytes(id);
   const contact = question === undefined ? registrar.winners.contactForPing(asked) : undefined;
   if (contact !== undefined) {

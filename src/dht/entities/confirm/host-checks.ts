@@ -4,7 +4,6 @@
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import { DisgoverError } from '../../../base/errors.js';
 import { evidenceOf, provesExit } from '../../../base/evidence.js';
-import { binaryText } from '../../../base/id/bytes.js';
 import { limits } from '../../../base/limits.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
@@ -12,6 +11,7 @@ import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { isRelayedOnly } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { keyOfContent } from '../../../base/wire/digests.js';
 import { batchesOf } from '../../../base/wire/frames.js';
 import { DIGEST_HASH_BYTES } from '../../../base/wire/layout.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
@@ -233,7 +233,7 @@ async function confirmedByRunningHost(batch: readonly Check[]): Promise<HostCopy
 
 /** Queues a check of the copy. Callers that ask about an identical contact share one check. */
 function getOrAddCheck({ unsentChecks }: HostQueue, copy: HostCopy): Check {
-  const contactKey = binaryText(copy.contact.bytes);
+  const contactKey = keyOfContent(copy.contact);
   const check = unsentChecks.get(contactKey) ?? {
     copy,
     isOutranked: false,

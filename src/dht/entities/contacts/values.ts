@@ -230,6 +230,7 @@ function byRegistrationOrder(a: Copy, b: Copy): number {
 
 /** Lexicographic order. A missing byte counts as -1, so a prefix sorts first. */
 function compareBytes(a: Uint8Array, b: Uint8Array): number {
+  if (a === b) return 0;
   let index = 0;
   while (index < a.length && a[index] === b[index]) index++;
   return (a[index] ?? -1) - (b[index] ?? -1);

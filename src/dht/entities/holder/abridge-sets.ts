@@ -1,7 +1,9 @@
-// Abridges the sets in a response to FIND-NODE, except one that a find has asked for; see `dht/arbitration/large-sets.ts`.
+// Abridges the sets in a response to FIND-NODE, except one that a find has asked for or the request has named;
+// see `dht/arbitration/large-sets.ts`.
 
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Exact, FindNode } from '../../../base/wire/messages.js';
+import { placeIn } from '../../../base/wire/same-values.js';
 
 export interface AbridgeDeps {
   readonly arbitration: {
@@ -22,7 +24,8 @@ const isLarge = (contact: EncodedContact) => contact.isLarge;
 export function abridgeSets(contents: Contents, request: FindNode, { arbitration }: AbridgeDeps): Contents {
   const { exact, conflicts } = contents;
   const { announced, freshness } = request;
-  const merge = exact?.facts.isMerge && !freshness?.readsLargeSet ? exact.contact : undefined;
+  const named = placeIn(request.has, exact?.contact) > 0 ? exact?.contact : undefined;
+  const merge = exact?.facts.isMerge && !freshness?.readsLargeSet && !named ? exact.contact : undefined;
   if (merge === undefined && !conflicts.some(isLarge)) return contents;
   const { largeSets } = arbitration;
   const large = new Map(conflicts.filter(isLarge).map((set) => [set.id, set]));
@@ -34,6 +37,7 @@ export function abridgeSets(contents: Contents, request: FindNode, { arbitration
     exact: exact && merge ? { ...exact, contact: largeSets.abridge(merge) } : exact,
     conflicts: conflicts.flatMap((conflict) => {
       if (!conflict.isLarge && !merge?.equals(conflict)) return conflict;
+      if (named?.equals(conflict)) return [];
       const abridged = largeSets.abridge(conflict);
       // A host takes its own contact among the conflicts for a withdrawn one.
       return announced.some((part) => part.equals(abridged)) ? [] : abridged;

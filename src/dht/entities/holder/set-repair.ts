@@ -161,7 +161,7 @@ export class SetRepair {
     if (this.#storedSet(id) === undefined) return true;
     const holders = await this.#findHolders(set);
     const freshness = { ...ANY_COPY, readsLargeSet: arbitration.largeSets.rulesOf(id) !== undefined };
-    const query = { target: { id: set.idBytes }, exactWillDo: true, freshness };
+    const query = { target: { id: set.idBytes }, exactWillDo: true, freshness, valuesAtHand: () => [set] };
     let isSettled = true;
     for (const node of this.#successorsIn(holders)) {
       const response = await this.#deps.findNode(node, query, {}).catch(() => undefined);

@@ -52,13 +52,15 @@ export async function sendToClosestNodes(
     knownClosest ?? (await findClosestNodes(lookupRunner, target, countWithSpares, approach)).items;
   const eligible = nodes.length > count ? nodes.filter((node) => lookupRunner.isEligible(node)) : nodes;
   if (knownClosest !== undefined) onNodesListed?.(knownClosest.slice(0, count));
+  const start = eligible.slice(0, count);
   const askAllAtOnce = {
     signal,
     timeoutMs,
     count,
     concurrency: count,
     patienceMs: options.patienceMs ?? lookupRunner.patienceMs,
-    start: eligible.slice(0, count),
+    start,
+    known: start,
     spare: eligible.slice(count),
   };
   await lookupRunner.run(query, askAllAtOnce, visit);

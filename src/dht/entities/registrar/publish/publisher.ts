@@ -169,7 +169,8 @@ export class Publisher {
     }
     const start = this.#holdersFoundByClaim(ourContact.id);
     if (start !== undefined) this.#redeliverToSkippedHolders(ourContact, start);
-    return announce(ourContact, this.#sendDeps, { signal, start });
+    const isMergeHeld = this.#overlaps.takeIsMergeHeld(ourContact.id);
+    return announce(ourContact, this.#sendDeps, { signal, start, isMergeHeld });
   }
 
   /** A claim passes over an unresponsive holder. The other holders may never notice its absence, and so send it no copy. */
