@@ -46,7 +46,7 @@ export interface DispatcherDeps {
   readonly groupTerms: { onNodeAdded(node: EncodedContact): void } | undefined;
   readonly books: { dropEmpty(): void } | undefined;
   readonly ledger: { dropExpired(): void } | undefined;
-  readonly claims: { readonly size: number; readonly ownerships: { readonly leases: Leases } };
+  readonly claims: { readonly size: number; readonly ownerships?: { readonly leases: Leases } };
   readonly bootstrap: Bootstrap;
 }
 
@@ -61,7 +61,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     const { peers, registrar, contacts, liveness } = this.#deps;
     const node = target instanceof EncodedContact ? target : undefined;
     if (node !== undefined) contacts.onHostAnswered(node);
-    this.#deps.claims.ownerships.leases.beforeResponse();
+    this.#deps.claims.ownerships?.leases.beforeResponse();
     const outage = liveness.recordResponse(node, askedAt);
     peers.onAnswered(target, session);
     if (outage !== undefined) registrar.triggers.onOutageEnded(outage);
@@ -92,7 +92,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     this.#deps.liveness.dropExpired();
     reservations?.dropExpired();
     formerOwners.dropExpired();
-    claims.ownerships.leases.renewOrExpire();
+    claims.ownerships?.leases.renewOrExpire();
     if (claims.size === 0) this.#deps.books?.dropEmpty();
     this.#deps.ledger?.dropExpired();
     registrar.triggers.onTick();

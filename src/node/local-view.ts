@@ -30,7 +30,7 @@ export function localViewOfEngine(engine: Engine): LocalView {
       claims.silentHosts !== undefined &&
       claims.silentHosts.size > 0 &&
       claims.silentHosts.isKnownSilent({ contact: EncodedContact.from(contact) }),
-    suspensionOf: (leaseMs) => claims.ownerships.leases.suspensionOf({ leaseMs, isResumable: true }),
+    suspensionOf: (leaseMs) => claims.ownerships?.leases.suspensionOf({ leaseMs, isResumable: true }),
     async nodesKnownTo(node) {
       const peer = EncodedContact.from(node);
       const targets = [peer.key, keyOf(options.runtime.randomBytes(20))];

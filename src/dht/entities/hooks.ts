@@ -14,7 +14,7 @@ import type { Receipt } from './registrar/publish/acks.js';
 export interface ClaimHooks {
   /** If false, voters can give this node's reservations of the id to others. */
   needsReservations(id: ContactId): boolean;
-  readonly ownerships: {
+  readonly ownerships?: {
     has(id: ContactId): boolean;
     isEstablished(id: ContactId): boolean;
     holdersOf(id: ContactId): readonly EncodedContact[] | undefined;

@@ -39,7 +39,7 @@ export interface PingDeps {
       };
   readonly pool: { now(): number; msSinceFrameOf(node: EncodedContact): number | undefined };
   readonly indirectProbes: { probe(suspect: EncodedContact): Promise<void> | undefined };
-  readonly claims: { readonly ownerships: { onPinged(id: ContactId): void } };
+  readonly claims: { readonly ownerships?: { onPinged(id: ContactId): void } };
   readonly pingListeners: { get(id: ContactId): (() => void) | undefined };
   readonly groupTerms?: object | undefined;
   readonly ledger?: { apply(changes: BookChanges, from: ContactId): Pledged } | undefined;
@@ -84,7 +84,7 @@ export function answerPing(
   const asked = contactIdOfBytes(id);
   const contact = question === undefined ? registrar.winners.contactForPing(asked) : undefined;
   if (contact !== undefined) {
-    claims.ownerships.onPinged(asked);
+    claims.ownerships?.onPinged(asked);
     return { type: 'pong', requestId, contact };
   }
   pingListeners.get(asked)?.();

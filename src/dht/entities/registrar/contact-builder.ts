@@ -281,7 +281,7 @@ export class ContactBuilder {
   #timestampOfClaim(previousVersion: EncodedContact): number | undefined {
     const { admission, claimHooks, contacts } = this.#deps;
     const { id } = previousVersion;
-    if (!claimHooks?.ownerships.isEstablished(id)) return undefined;
+    if (!claimHooks?.ownerships?.isEstablished(id)) return undefined;
     if (previousVersion !== contacts.registrations.get(id)) return undefined;
     // Keep the claim's timestamp, because another host may have taken over unnoticed. Among signed contacts the
     // latest wins, so an update that is signed with the current time would supersede the new owner's contact.

@@ -85,7 +85,7 @@ export class Registrar {
       isRegistering: (id) => overlaps.has(id),
       onDisplaced: (displacement) => {
         const report = () => reports.emitAndCount('displaced', displacement);
-        const endsClaim = node.claimHooks?.ownerships.onDisplaced(displacement);
+        const endsClaim = node.claimHooks?.ownerships?.onDisplaced(displacement);
         // A lost claim unregisters in a microtask. That must come first, or it would remove what a listener registers.
         if (endsClaim) microtask(report);
         else report();
@@ -238,7 +238,7 @@ export class Registrar {
       host: self.contact.id,
       isStarting,
       isClaiming: claimHooks?.needsReservations(id),
-      isOwner: claimHooks?.ownerships.has(id),
+      isOwner: claimHooks?.ownerships?.has(id),
       better: winner,
     };
     return contact === undefined ? { confirmation } : { contact, confirmation };

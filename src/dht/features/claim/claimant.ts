@@ -1,11 +1,12 @@
-// The parts with which a node competes for an id. A page loads this file only when it claims one (`claimant.browser.ts`).
+// The parts with which a node wins and keeps an id. A page loads this file only when it claims one (`claimant.browser.ts`).
 
 import { Ballots } from './ballots.js';
 import { Contest, claimOfSetError } from './contest.js';
+import { Ownerships } from './ownerships.js';
 import { SilentHosts } from './silent-hosts.js';
 import { Turn } from './turn.js';
 
-const parts = { Ballots, Contest, SilentHosts, Turn, claimOfSetError };
+const parts = { Ballots, Contest, Ownerships, SilentHosts, Turn, claimOfSetError };
 
 export function loadClaimant(): typeof parts | Promise<typeof parts> {
   return parts;

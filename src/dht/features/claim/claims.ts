@@ -72,7 +72,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { HostCopy } from '../../entities/contacts/copy.js';
 import type { Ballots, BallotsDeps } from './ballots.js';
 import type { Contest, ContestDeps } from './contest.js';
-import { type ClaimResult, Ownerships, type OwnershipsDeps } from './ownerships.js';
+import type { ClaimResult, Ownerships, OwnershipsDeps } from './ownerships.js';
 import type { SilentHosts, SilentHostsDeps } from './silent-hosts.js';
 import type { Turn, TurnDeps } from './turn.js';
 
@@ -89,12 +89,12 @@ const MAX_CALLS = limits.claimCalls + limits.claimCallsQueued;
 export class Claims {
   /** The number of `claim` calls that are running or queued. */
   size = 0;
-  // The first claim creates these two.
+  // The first claim creates these three.
+  ownerships?: Ownerships;
   #ballots: Ballots | undefined;
   silentHosts: SilentHosts | undefined;
   /** The running find of one of each host's ids, which other claims wait for. Has at most `size` entries. */
   readonly findsOfFailedHosts = new LazyMap<ContactId, Promise<undefined>>();
-  readonly ownerships: Ownerships;
   readonly #deps: ClaimsDeps;
   readonly #queues: TurnDeps;
   // The running call for each id. Other calls for that id wait for it. Has at most `size` entries.
@@ -102,7 +102,6 @@ export class Claims {
 
   constructor(deps: ClaimsDeps) {
     this.#deps = deps;
-    this.ownerships = new Ownerships(deps);
     this.#queues = {
       runtime: deps.options.runtime,
       alarms: deps.alarms,
@@ -132,9 +131,10 @@ export class Claims {
    */
   async claim(contact: EncodedContact, options: ClaimOptions): Promise<ClaimResult> {
     const parts = loadClaimant();
-    const { Ballots, Contest, SilentHosts, Turn, claimOfSetError } =
+    const { Ballots, Contest, Ownerships, SilentHosts, Turn, claimOfSetError } =
       parts instanceof Promise ? await parts : parts;
     options.signal?.throwIfAborted();
+    this.ownerships ??= new Ownerships(this.#deps);
     this.#ballots ??= new Ballots(this.#deps);
     this.silentHosts ??= new SilentHosts(this.#deps);
     if (this.#deps.arbitration.isSet(contact)) throw claimOfSetError(contact.id);
@@ -148,7 +148,7 @@ export class Claims {
     const call: Call = {
       contest: new Contest(
         this.#deps,
-        { ballots: this.#ballots, silentHosts: this.silentHosts },
+        { ballots: this.#ballots, silentHosts: this.silentHosts, ownerships: this.ownerships },
         contact,
         deadAfterMs,
         turn,
@@ -163,7 +163,7 @@ export class Claims {
       const waitForSlot = turn.begin();
       if (waitForSlot !== undefined) await waitForSlot;
       const sharedResult = await this.#joinEarlierOrStart(id, call, turn);
-      result = sharedResult ?? (await this.#runUntilDecided(call.contest, contact, options));
+      result = sharedResult ?? (await this.#runUntilDecided(call.contest, this.ownerships, contact, options));
       return result;
     } catch (error) {
       if (error instanceof DisgoverError && error.fault !== 'CLOSED' && !signal?.aborted)
@@ -224,14 +224,15 @@ export class Claims {
   /** Competes for the id, and registers the contact if we win. Starts over if the holders do not store it. */
   async #runUntilDecided(
     contest: Contest,
+    ownerships: Ownerships,
     contact: EncodedContact,
     options: ClaimOptions,
   ): Promise<ClaimResult> {
     for (;;) {
       const decision = await contest.run();
       const outcome = await (decision.type === 'lose'
-        ? this.ownerships.acceptOwner(decision.owner, options, contest.pledge)
-        : this.ownerships.acquire(contact, options, decision, contest.pledge));
+        ? ownerships.acceptOwner(decision.owner, options, contest.pledge)
+        : ownerships.acquire(contact, options, decision, contest.pledge));
       const formerOwner = decision.type === 'win' ? decision.dead.owner : undefined;
       if (formerOwner !== undefined && 'isMine' in outcome && outcome.isMine)
         this.#reportTakeover(formerOwner);

@@ -69,12 +69,12 @@ export interface ContestDeps
   readonly handoff: Pick<Handoff, 'whyUnsure' | 'receiver'> | undefined;
   readonly claims: {
     readonly findsOfFailedHosts: LazyMap<ContactId, Promise<undefined>>;
-    readonly ownerships: Pick<Ownerships, 'assertKeyMayRegister' | 'has'>;
   };
 }
 
 /** What the contests of a node have in common. */
 interface Shared {
+  readonly ownerships: Pick<Ownerships, 'assertKeyMayRegister' | 'has'>;
   readonly ballots: Ballots;
   readonly silentHosts: SilentHosts;
 }
@@ -180,12 +180,12 @@ export class Contest {
 
   /** A round that would make this node the owner counts only if a quorum pledges the name. */
   async #awaitPledges(result: RoundResult, pledge: Pledge): Promise<RoundResult> {
-    const { contacts, claims } = this.#deps;
+    const { contacts } = this.#deps;
     const { id } = this.#contact;
     const claimsOwnRegistration =
       result.type === 'lose' &&
       contacts.registrations.get(id)?.equals(result.owner) &&
-      !claims.ownerships.has(id);
+      !this.#shared.ownerships.has(id);
     if (result.type !== 'win' && !claimsOwnRegistration) {
       pledge.stopAsking();
       return result;
@@ -390,12 +390,12 @@ export class Contest {
 
   /** Finds the copy of the id's owner, even if that owner is unresponsive. `undefined` if no host is found. */
   async #findOwner(): Promise<Copy | undefined> {
-    const { finder, contacts, claims } = this.#deps;
+    const { finder, contacts } = this.#deps;
     const { id } = this.#contact;
     const signal = this.#signal;
     const foundCopy = await finder.findCopy(id, { ...reads.owner, signal });
     if (foundCopy === undefined || !this.#isOurRegistration(foundCopy)) return foundCopy;
-    if (claims.ownerships.has(id)) return foundCopy;
+    if (this.#shared.ownerships.has(id)) return foundCopy;
     // We found our own unclaimed registration. Finds prefer hosts that respond, so it may be hiding an
     // unresponsive owner, which we must wait for. Read the stored copies again, without asking their hosts.
     const bestStoredCopy = await finder.findCopy(id, { ...reads.held, signal });
@@ -474,8 +474,7 @@ export class Contest {
 
   /** Runs a ballot with the next group. If it would replace an owner, first checks once more that the owner is dead. */
   async #runBallotInGroup(dead: DeadOwner): Promise<RoundResult> {
-    const { ballots, silentHosts } = this.#shared;
-    const { ownerships } = this.#deps.claims;
+    const { ballots, ownerships, silentHosts } = this.#shared;
     const group = ballots.pacer.awaitGroup();
     if (group !== undefined) await abortable(group, this.#signal);
     if (dead.owner === undefined) return this.#runBallot(dead);

@@ -101,6 +101,8 @@ export class Leases {
   constructor(deps: LeasesDeps, claims: LeasedClaims) {
     this.#deps = deps;
     this.#claims = claims;
+    // Earlier sleeps do not concern any lease.
+    this.#noteSleep();
   }
 
   /** Starts renewing the lease of a claim that was won at `wonAt`. */

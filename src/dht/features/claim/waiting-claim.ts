@@ -67,7 +67,8 @@ async function claimUntilWon(
 ): Promise<ClaimResult> {
   const { runtime } = deps.options;
   const waitersTurnMs = RETRY_JITTER_MS + deps.roundTrip.fewMs(ROUND_TRIPS_OF_WAITER);
-  const yieldMs = deps.claims.ownerships.yieldedAt(contact.id) + waitersTurnMs - runtime.now();
+  const yieldedAt = deps.claims.ownerships?.yieldedAt(contact.id) ?? Number.NEGATIVE_INFINITY;
+  const yieldMs = yieldedAt + waitersTurnMs - runtime.now();
   if (yieldMs > 0) await sleep(runtime, yieldMs, signal);
   let failures = 0;
   for (;;) {

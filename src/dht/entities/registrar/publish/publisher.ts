@@ -100,7 +100,7 @@ export class Publisher {
       onNotHeld: (ourContact, holder, code) => this.#reportRefusal(ourContact, holder, code),
       admission: deps.admission,
       onReceipt: (sentContacts, holder, receipt) =>
-        deps.claimHooks?.ownerships.onReceipt(sentContacts, holder.id, receipt),
+        deps.claimHooks?.ownerships?.onReceipt(sentContacts, holder.id, receipt),
       onVerdict: (ourContact, holder, verdict) =>
         this.#writes.onAnnounceAnswered(ourContact, holder, verdict),
       onBeaten: (otherContact) => this.#overlaps.onBeaten(otherContact),
@@ -205,7 +205,7 @@ export class Publisher {
     const { self, claimHooks } = this.#deps;
     // One list of holders is not enough for several transports, because each transport has its own.
     if (self.transportNames.size !== 1) return undefined;
-    return claimHooks?.ownerships.holdersOf(id);
+    return claimHooks?.ownerships?.holdersOf(id);
   }
 
   /** Whether our contact is still registered, and no other host's contact may beat it or be merged with it. */
@@ -372,7 +372,7 @@ export class Publisher {
     const isSameClaim = currentVersion?.stamp === rejectedVersion.stamp;
     // `STALE_SEQ` says that one version is outdated. Other codes, such as `CLAIM_LOST`, apply to the whole claim.
     const stillApplies = code === 'STALE_SEQ' ? isSameVersion : isSameClaim;
-    if (stillApplies) claimHooks?.ownerships.onRejected(rejectedVersion.id, code);
+    if (stillApplies) claimHooks?.ownerships?.onRejected(rejectedVersion.id, code);
   }
 
   /** Emits `registrationRefused`, at most once per registration and code. */
@@ -383,7 +383,7 @@ export class Publisher {
     if (code === 'ID_KEY_MISMATCH') contacts.markOwnedByOtherKey(ourContact);
     if (reportedCodes.has(code) || !this.#isRefusalRelevant(ourContact, code)) return;
     this.#reportedRefusals.set(ourContact, reportedCodes.add(code));
-    claimHooks?.ownerships.onRefused(ourContact.id, code);
+    claimHooks?.ownerships?.onRefused(ourContact.id, code);
     const { id } = ourContact;
     // A holder sends only the code. Given the other host's contact, our own admission function may know the reason.
     const known = admission && (contacts.held.copiesOf(id)[0] ?? contacts.cache.incumbent(id))?.contact;
@@ -444,7 +444,7 @@ export class Publisher {
     if (ackLevel === 'enough') return false;
     // Never wait if we have claimed the id, because we look dead until the holders learn our new relays. Not
     // waiting is safe here: if another host has taken over the claim, the holders refuse all our versions anyway.
-    return !this.#deps.claimHooks?.ownerships.has(id);
+    return !this.#deps.claimHooks?.ownerships?.has(id);
   }
 
   async #sendToRelays(query: NodesQuery, signal: Abortable): Promise<void> {
