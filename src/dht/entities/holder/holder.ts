@@ -34,6 +34,7 @@ import type { Taken } from './take-announced.js';
 export interface HolderDeps extends AddressVerifierDeps {
   readonly tickBudget: TickBudget;
   readonly admission?: unknown;
+  readonly arbitration: { isLeasedSet(contact: EncodedContact): boolean };
   readonly contacts: Contacts;
   readonly routing: AddressVerifierDeps['routing'] & Pick<Routing, 'isTooFarToHold'>;
   readonly confirmer: Confirmer;
@@ -113,11 +114,11 @@ export class Holder {
     const copies = contacts.copiesOf(id);
     const now = options.runtime.now();
     if (copies.length === 0) return doubtfulAnswerOf(this.#findDoubtfulCopy(id, freshness, unsure), now);
+    const waitMs = freshness ? this.#hostWaitMs(freshness, copies) : 0;
     // Without the time or capacity to ask the host, send the copy as it is. The response includes the copy's age,
     // so the requester can confirm an old copy itself.
-    if (!freshness?.waitMs || this.#answersWaiting >= limits.answersWaiting)
+    if (!freshness || waitMs === 0 || this.#answersWaiting >= limits.answersWaiting)
       return copyToWire(contacts.values.arbitrate(copies) as Copy, now);
-    const waitMs = Math.min(freshness.waitMs, limits.requestCeilingMs);
     const winner = confirmer.confirmedValueOf(copies, { ...freshness, waitMs });
     if (!(winner instanceof Promise))
       return this.#answerOf(this.#hideRestartFromWatcher(id, winner, freshness), unsure, now);
@@ -130,6 +131,15 @@ export class Holder {
       // unconfirmed.
       return doubtfulAnswerOf(contacts.values.arbitrate(contacts.copiesOf(id)), now);
     });
+  }
+
+  /**
+   * Waiting for a handoff may have used up the requester's `waitMs`. But the requester cannot take a dead host's elements
+   * out of a merge, so for `alive` the hosts of a set with leases are still asked briefly.
+   */
+  #hostWaitMs({ waitMs, alive }: Freshness, copies: readonly Copy[]): number {
+    const mustAsk = alive && copies.some(({ contact }) => this.#deps.arbitration.isLeasedSet(contact));
+    return Math.min(Math.max(waitMs, mustAsk ? limits.requestFloorMs / 2 : 0), limits.requestCeilingMs);
   }
 
   /** Finds a copy that cannot be served as valid, because its host has not confirmed it or is presumed dead. */

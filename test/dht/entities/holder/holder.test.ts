@@ -3,7 +3,7 @@ import { limits } from '../../../../src/base/limits.js';
 import { ANY_COPY, type Freshness } from '../../../../src/base/wire/messages.js';
 import { type HostCopy, UNCONFIRMED } from '../../../../src/dht/entities/contacts/copy.js';
 import { Holder, type HolderDeps } from '../../../../src/dht/entities/holder/holder.js';
-import { AskedHosts, answerAbout, hostedAt } from '../../../support/asked-hosts.js';
+import { AskedHosts, answerAbout, hostedAt, isLeased, union } from '../../../support/asked-hosts.js';
 
 const thing = hostedAt('host');
 const usual = { maxAgeMs: 30_000, waitMs: 250, alive: false };
@@ -42,6 +42,19 @@ describe('Holder.contactToServe', () => {
   it('gives an outranked copy an age that makes askers of every release confirm it', async () => {
     const answer = await holding({ status: 'outranked' }).serve(ANY_COPY);
     expect(answer?.facts.ageMs).to.be.above(limits.registrationMs);
+  });
+
+  it('leaves a dead host out of a set with leases for `alive`, even if a handoff has used up the wait', async () => {
+    const world = new AskedHosts(union, isLeased);
+    const parts = ['living', 'dead'].map((host) => hostedAt(host, { data: [host] }));
+    world.contacts.held.set(
+      thing.id,
+      parts.map((part) => world.copy(part, 60_000)),
+    );
+    world.answers.set('living', answerAbout(parts[0]));
+    const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderDeps);
+    const served = holder.contactToServe(thing.id, { ...usual, waitMs: 0, alive: true });
+    expect((await world.runtime.run(Promise.resolve(served)))?.contact.contact.data).to.eql(['living']);
   });
 
   it('leaves the confirmation to the asker when too many answers wait', () => {
