@@ -45,6 +45,8 @@ interface Entry {
   contact: EncodedContact | undefined;
 }
 
+type Parts = ReadonlyMap<ContactId, EncodedContact>;
+
 const NO_ORIGINS: readonly OriginRows[] = Object.freeze([]);
 
 export class MergedContacts {
@@ -54,8 +56,8 @@ export class MergedContacts {
   /** Created at the first read in order. */
   #order: IdOrder | undefined;
   #size = 0;
-  /** The contacts that each large set was merged from. */
-  readonly #partsOf = new WeakMap<EncodedContact, readonly EncodedContact[]>();
+  /** The contacts that each large set was merged from, by their origins. */
+  readonly #partsOf = new WeakMap<EncodedContact, Parts>();
 
   constructor(rules: MergeRules) {
     this.#rules = rules;
@@ -129,24 +131,29 @@ export class MergedContacts {
 
   /**
    * Merges the rows one by one, because a custom arbiter's result may depend on their order. For a large set the order
-   * does not matter, but each merge takes a millisecond. So new rows are added to the previous result. If a row has
-   * changed or gone, the rows are merged in halves, which keeps most merges small.
+   * does not matter, but each merge takes a millisecond. So new and grown rows are added to the previous result. If a
+   * row has shrunk or gone, the rows are merged in halves, which keeps most merges small.
    */
   #merge(id: ContactId, before: EncodedContact | undefined): EncodedContact | undefined {
-    const parts: EncodedContact[] = [];
-    for (const { status, contact } of this.listings(id)) if (status === 'counts') parts.push(contact);
-    if (parts.length < 2) return parts[0];
-    const merged = (before && this.#extend(before, parts)) ?? this.#mergeAll(parts);
+    const counting = this.listings(id).filter(({ status }) => status === 'counts');
+    if (counting.length < 2) return counting[0]?.contact;
+    const parts = new Map(counting.map(({ origin, contact }) => [origin, contact]));
+    const merged = (before && this.#extend(before, parts)) ?? this.#mergeAll([...parts.values()]);
     if (merged.isLarge) this.#partsOf.set(merged, parts);
     return merged;
   }
 
-  /** `undefined` unless `set` is a large set that was merged from some of the parts. */
-  #extend(set: EncodedContact, parts: readonly EncodedContact[]): EncodedContact | undefined {
+  /** `undefined` unless `set` is a large set, and the parts still have all that it was merged from. */
+  #extend(set: EncodedContact, parts: Parts): EncodedContact | undefined {
     const earlier = this.#partsOf.get(set);
     if (earlier === undefined) return undefined;
-    const added = new Set(parts);
-    return earlier.every((part) => added.delete(part)) ? this.#addInHalves(set, [...added]) : undefined;
+    const added = new Map(parts);
+    for (const [origin, old] of earlier) {
+      const part = parts.get(origin);
+      if (part === old) added.delete(origin);
+      else if (!part?.equals(this.#rules.arbitrate(old, part))) return undefined;
+    }
+    return this.#addInHalves(set, [...added.values()]);
   }
 
   #mergeAll(parts: readonly EncodedContact[]): EncodedContact {

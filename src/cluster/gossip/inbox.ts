@@ -10,7 +10,7 @@ import { hasStates, runOf } from '../list/runs.js';
 import type { MemberUpdate } from '../members/member-update.js';
 import { isLiving } from '../members/state.js';
 import { Challenges } from '../twins/challenges.js';
-import { type Item, readItems } from '../wire/codec.js';
+import { type Item, type Position, readItems } from '../wire/codec.js';
 import type { GossipDeps } from './deps.js';
 import type { Outbox } from './outbox.js';
 
@@ -59,7 +59,7 @@ export class Inbox {
       if (item.type === 'update') news += this.#hear(peer, item.update);
       if (item.type === 'grace') runs.onGrace(item.grace);
       if (item.type === 'batch') news += this.#apply(peer, item.batch);
-      if (item.type === 'has') antiEntropy.has(peer, item.position);
+      if (item.type === 'has') this.#onOfferedRows(peer, item.position);
       if (item.type === 'tombstoneDigest') {
         const member = members.list.get(peer);
         if (member !== undefined) void antiEntropy.tombstones.fetch(member.contact, item.digest);
@@ -68,6 +68,12 @@ export class Inbox {
     if (offered.length > 0 && !isQuiet) offers.take(peer, offered);
     for (const item of items) if (item.type === 'update') this.#requestEarlyRows(item.update.contact.id);
     return news;
+  }
+
+  #onOfferedRows(peer: ContactId, position: Position): void {
+    const { antiEntropy, outbox } = this.#deps;
+    outbox.rows.knows(peer, position.origin, position.number);
+    antiEntropy.has(peer, position);
   }
 
   #requestEarlyRows(origin: ContactId): void {

@@ -1,8 +1,13 @@
 // The gossip queue of rows. New rows of the same origin are sent together. The least retransmitted go first, so
 // that old news does not delay new.
+//
+// Each member passes news on several times, mostly to members that have it. So only the origin sends a large row unasked.
+// The others offer it by its number, which identifies it, and a member that lacks the row asks for it.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
+import type { Batch } from '../directory/batch.js';
+import { CONTROL } from '../directory/control-origin.js';
 import type { Directory } from '../directory/directory.js';
 import { type Gossip, isSpread } from '../members/broadcast-queue.js';
 import type { MessageBuilder } from '../wire/codec.js';
@@ -15,6 +20,8 @@ interface News extends Gossip {
 
 /** The limit on origins with news. The oldest is dropped, and anti-entropy delivers its rows later. */
 const MAX_NEWS = 1_024;
+/** Up to this size, the saving is not worth the round trip that an offer adds. */
+const SMALL_ROW_BYTES = 512;
 
 export interface RowQueueDeps {
   readonly directory: Directory;
@@ -62,7 +69,7 @@ export class RowQueue {
     if (news.knownBy.size >= this.#deps.members() - 1) this.#news.delete(origin);
   }
 
-  /** Adds news to a message. Rows that do not fit are replaced by their last number, and the peer asks. */
+  /** Adds news to a message. Rows that do not fit, or are only offered, are replaced by their last number, and the peer asks. */
   put(message: MessageBuilder, peer: ContactId): void {
     const { directory, members } = this.#deps;
     const living = members();
@@ -70,11 +77,17 @@ export class RowQueue {
     for (const [origin, news] of leastSentFirst) {
       if (origin === peer || news.knownBy.has(peer)) continue;
       const [batch] = directory.batches(origin, news.after, message.room);
-      const isWhole = batch?.upTo === news.upTo && message.add({ type: 'batch', batch });
+      const isPushed = batch?.upTo === news.upTo && (news.isOwn || !isOnlyOffered(batch));
+      const isWhole = isPushed && message.add({ type: 'batch', batch });
       if (!isWhole && !message.add({ type: 'has', position: { origin, number: news.upTo } })) return;
       news.sends++;
       news.knownBy.add(peer);
       if (isSpread(news, living)) this.#news.delete(origin);
     }
   }
+}
+
+/** The control plane's decisions are urgent, and no member is their origin. */
+function isOnlyOffered({ origin, rows }: Batch): boolean {
+  return origin !== CONTROL && rows.some(({ contact }) => (contact?.bytes.length ?? 0) > SMALL_ROW_BYTES);
 }

@@ -47,7 +47,7 @@ export type Item =
     }
   /** Asks for the rows of an origin after a number. */
   | { readonly type: 'want'; readonly position: Position }
-  /** The sender knows the origin up to a number, but the message has no room for the rows. */
+  /** The sender knows the origin up to a number, and sends the rows on request: they are large, or do not fit. */
   | { readonly type: 'has'; readonly position: Position }
   /** Asks the receiver to ping a member: the ping-req of SWIM. */
   | { readonly type: 'probe'; readonly id: ContactId }
