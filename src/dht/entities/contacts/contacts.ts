@@ -145,8 +145,8 @@ export class Contacts {
 
   /**
    * Hides an agent's restart from watchers. While the agent that hosts the id restarts, `findResult` has no
-   * contact from a responsive host, so this returns the contact in the cluster's list. Otherwise it returns
-   * `findResult`.
+   * contact from a responsive host, so this returns the contact in the cluster's list, merged with our copies if it is
+   * a set without leases. Otherwise it returns `findResult`.
    */
   orListedDuringRestart(id: ContactId, findResult: Copy | undefined): Copy | undefined {
     const hasResponsiveHost = findResult !== undefined && findResult.silent !== 'host';
@@ -155,7 +155,19 @@ export class Contacts {
     const isReservedForAbsentHost = extensions?.reservedForAbsentHost(id) !== undefined;
     const listedContact = isReservedForAbsentHost ? extensions.find(id) : undefined;
     if (listedContact === undefined) return findResult;
-    return asConfirmed(unconfirmedCopy(listedContact, this.#now() + limits.cacheMs), this.#now());
+    const contact = (this.mayLackElements(listedContact) && this.knownSet(id, undefined)) || listedContact;
+    const copy = asConfirmed(unconfirmedCopy(contact, this.#now() + limits.cacheMs), this.#now());
+    return contact.equals(listedContact) && !findResult?.isMerge ? copy : asMerge(copy);
+  }
+
+  /**
+   * Whether a contact in the cluster's list is a set without leases. The list has only what current members have
+   * registered, whereas the holders also keep the elements of departed hosts.
+   */
+  mayLackElements(listedContact: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    const isSet = arbitration.mayBeSet(listedContact) && arbitration.isKnownToMerge(listedContact);
+    return isSet && !arbitration.isLeasedSet(listedContact);
   }
 
   /** Whether this node is a member of a cluster, and has its list. */
@@ -259,6 +271,7 @@ export class Contacts {
   ): EncodedContact {
     const { id } = contact;
     this.#rememberListedOwner(id);
+    if (!this.registrations.has(id)) this.#forgetFormerSet(id);
     const previousWinner = this.bestKnownCopy(id);
     // If the new contact has all elements of an undeclared set, only a stored merge still shows that the id is one.
     if (previousWinner?.isMerge && !this.#deps.arbitration.isSet(contact))
@@ -279,6 +292,13 @@ export class Contacts {
     this.#competeWithOtherHosts(id, previousWinner);
     this.#keepMerge(id);
     return registration;
+  }
+
+  /** The merge of an expired set may still be stored or cached. With this node as its host, it would count again. */
+  #forgetFormerSet(id: ContactId): void {
+    this.held.dropIfHostless(id);
+    // `register` has just read a set that may be large. For any other set, the holders' responses bring the merge.
+    if (this.cache.get(id)?.isMerge && !this.#deps.arbitration.largeSets.rulesOf(id)) this.cache.delete(id);
   }
 
   /**
@@ -369,7 +389,7 @@ export class Contacts {
     const isOwnedByOtherKey = this.#ownedByOtherKey.has(registrations.get(id) as EncodedContact);
     this.#keepMerge(id);
     registrations.delete(id);
-    if (held.copiesOf(id).length === 0) held.delete(id);
+    held.dropIfHostless(id);
     cache.delete(id);
     // If someone else owns the signed id, leave no tombstone: its signature would name us as the owner.
     if (isOwnedByOtherKey) return;

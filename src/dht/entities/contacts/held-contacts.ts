@@ -187,6 +187,11 @@ export class HeldContacts {
     if (this.#listsById.delete(id)) this.onChange(id);
   }
 
+  /** Deletes what is left of an id whose last host's copy has expired or ended. */
+  dropIfHostless(id: ContactId): void {
+    if (this.copiesOf(id).length === 0) this.delete(id);
+  }
+
   /** Removes and returns the copies that match `hasEnded`. `mayHaveEnded` is a cheap filter that runs first. */
   dropWhere(
     mayHaveEnded: (copy: Pick<Copy, 'expiresAt' | 'host'>) => boolean,

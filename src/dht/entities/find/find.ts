@@ -6,7 +6,8 @@
 //
 // Steps:
 // 1. Use a local result if the caller's options allow it: from an extension such as the cluster list, from a
-//    running watch, or from the cache. The cache also remembers recent "not found" results.
+//    running watch, or from the cache. The cache also remembers recent "not found" results. The list is never enough
+//    for a set without leases, because it lacks the elements of departed hosts.
 // 2. Otherwise start a search, or join an identical one (`search.ts`). It reads the local copies, and runs a
 //    lookup towards the holders. `sides.ts` extends this to networks with several transports.
 // 3. A copy that is older than `maxAgeMs` is confirmed with its host, normally by the holder
@@ -43,7 +44,7 @@
 
 import { DisgoverError } from '../../../base/errors.js';
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
-import { keyOf } from '../../../base/id/key.js';
+import { keyOf, keyOfId } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable, withTimeout } from '../../../base/runtime/abort.js';
 import { Semaphore } from '../../../base/runtime/semaphore.js';
@@ -87,6 +88,8 @@ export class Finder {
   readonly #deps: FinderDeps;
   readonly #searches = new SingleFlight<FoundCopy | undefined>();
   readonly #searchSlots = new Semaphore(limits.searches, limits.searchesQueued, 'finds');
+  // For a found set, its latest merge with the cluster's list. An entry is garbage-collected with the found set.
+  readonly #listedSets = new WeakMap<EncodedContact, { listed: EncodedContact; merged: EncodedContact }>();
 
   constructor(deps: FinderDeps) {
     this.#deps = deps;
@@ -120,8 +123,8 @@ export class Finder {
 
   /**
    * A find on a node with extensions: plugins, such as the cluster, that keep their own lists of contacts. It uses
-   * the cache or a search only if no usable contact is listed, or if the options demand a search. If that yields a
-   * second contact, the arbiter decides between the two.
+   * the cache or a search only if no usable contact is listed, if that is only a part of a set, or if the options demand
+   * a search. If that yields a second contact, the arbiter decides between the two.
    */
   async #findWithExtensions(id: ContactId, options: ReadOptions): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
@@ -130,14 +133,57 @@ export class Finder {
 
     const mustSearch = fresh || agree > 1;
     const listedContact = mustSearch ? undefined : this.#listedContact(id);
-    if (listedContact !== undefined)
-      return this.#arbitrateWithListed(listedContact, this.#copyThatBeatsOurs(id));
+    if (listedContact !== undefined) {
+      if (!this.#isPartOfSet(listedContact))
+        return this.#arbitrateWithListed(listedContact, this.#copyThatBeatsOurs(id));
+      const watchedSet = this.#usableWatchedValue(id, options)?.contact;
+      if (watchedSet !== undefined) return this.#addListedElements(listedContact, watchedSet);
+    }
 
-    const foundCopy = await this.findCopy(id, options).catch((error) => {
+    const foundCopy = await this.#findBesideList(id, options).catch((error) => {
       if (agree === 1 && this.#canFallBackOnList(id, error)) return undefined;
+      const heldSet = !mustSearch && isIncompleteLookup(error) && this.#heldSet(id);
+      if (heldSet) return heldSet;
       throw error;
     });
     return this.#arbitrateWithListed(this.#listedContact(id), foundCopy);
+  }
+
+  #isPartOfSet(listedContact: EncodedContact | undefined): boolean {
+    const { contacts, extensions } = this.#deps;
+    return listedContact !== undefined && extensions.areVetted && contacts.mayLackElements(listedContact);
+  }
+
+  /**
+   * Like `findCopy`, but a set that the cluster lists is hidden neither by a cached "not found", nor by `alive` while its
+   * hosts restart. The caller would otherwise get only the listed elements.
+   */
+  async #findBesideList(id: ContactId, options: ReadOptions): Promise<Copy | undefined> {
+    const { runtime } = this.#deps.options;
+    const endsAt = runtime.now() + (options.timeoutMs ?? limits.lookupMs);
+    const copy = await this.findCopy(id, options);
+    if (copy !== undefined || !this.#isPartOfSet(this.#listedContact(id))) return copy;
+    const timeoutMs = Math.max(1, Math.ceil(endsAt - runtime.now()));
+    return this.findCopy(id, { ...options, fresh: true, alive: false, onAnswer: undefined, timeoutMs });
+  }
+
+  /** This node's own copy of a listed set, if it is a holder and so has all elements. */
+  #heldSet(id: ContactId): Copy | undefined {
+    const { contacts, routing } = this.#deps;
+    const isHolder = contacts.held.copiesOf(id).length > 0 && !routing.isTooFarToHold(keyOfId(id));
+    return isHolder && this.#isPartOfSet(this.#listedContact(id)) ? contacts.bestKnownCopy(id) : undefined;
+  }
+
+  /**
+   * Merges the list's part of a set into a found or cached version. The result is kept with that version. That saves
+   * merging at each find, and keeps the elements that are listed and unlisted again before the next search.
+   */
+  #addListedElements(listed: EncodedContact, found: EncodedContact): EncodedContact {
+    const last = this.#listedSets.get(found);
+    if (last?.listed.equals(listed)) return last.merged;
+    const merged = this.#deps.arbitration.decide(listed, last?.merged ?? found);
+    this.#listedSets.set(found, { listed, merged });
+    return merged;
   }
 
   /** Whether to skip the contacts that extensions (plugins) list for the id, because this node hosts it. */
@@ -180,10 +226,13 @@ export class Finder {
     listedContact: EncodedContact | undefined,
     copy: Copy | undefined,
   ): EncodedContact | undefined {
-    if (listedContact === undefined) return copy?.contact;
     if (copy === undefined) return listedContact;
+    if (listedContact === undefined) return this.#listedSets.get(copy.contact)?.merged ?? copy.contact;
     const { arbitration, contacts } = this.#deps;
-    const isIgnored = copy.silent === 'host' && !contacts.values.isSet(copy);
+    const isSet = contacts.values.isSet(copy);
+    if (isSet && this.#isPartOfSet(listedContact))
+      return this.#addListedElements(listedContact, copy.contact);
+    const isIgnored = copy.silent === 'host' && !isSet;
     return isIgnored ? listedContact : arbitration.decide(listedContact, copy.contact);
   }
 
@@ -382,6 +431,8 @@ export class Finder {
     const { contacts, arbitration } = this.#deps;
     const { alive } = read.freshness;
     if (value === undefined) {
+      // A set has ended, and its cached elements must not get into the next one.
+      if (!alive && contacts.cache.get(id)?.isMerge) contacts.dropCached(id);
       // With `alive`, "not found" may only mean that the host is unresponsive, so it is not cached.
       if (search.mayCacheMiss && !alive) contacts.cacheNotFound(id);
       return undefined;

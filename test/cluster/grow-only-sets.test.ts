@@ -1,0 +1,98 @@
+import { expect } from 'chai';
+import { gSet } from '../../arbiters/g-set.js';
+import type { Contact } from '../../src/index.js';
+import { AgentMachines } from '../support/agent-machines.js';
+import { Clusters } from '../support/clusters.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
+import { namesIn, POOL, partOf } from '../support/worker-pools.js';
+
+const growOnly = gSet({ path: 'workers' });
+const undeclared = { ...growOnly, arbiter: (a: Contact | undefined, b: Contact) => growOnly.arbiter(a, b) };
+
+/** Two members add two workers each, and one of them leaves. */
+async function startWithDepartedHost(group: SimulatedGroup, size = 5): Promise<void> {
+  await new Clusters(group).joinMany(size);
+  for (const host of [1, 2]) await group.get(`node-${host}`).register(partOf(host, 2));
+  await group.runtime.sleep(15_000);
+  await group.take('node-2').close();
+  await group.runtime.sleep(15_000);
+}
+
+describe('a set without leases in a cluster', () => {
+  for (const [kind, options] of Object.entries({ declared: growOnly, undeclared }))
+    it(`keeps the elements of a departed host if it is ${kind}`, () =>
+      new SimulatedGroup(1, options).run(async (group) => {
+        await startWithDepartedHost(group);
+        for (const node of group.all) expect(namesIn(await node.find(POOL))).to.have.length(4);
+      }));
+
+  it('is whole for a find with `alive` while its last host is listed but unresponsive', () =>
+    new SimulatedGroup(1, growOnly).run(async (group) => {
+      await startWithDepartedHost(group);
+      group.pause('node-1');
+      expect(namesIn(await group.get('node-0').find(POOL, { alive: true, fresh: true }))).to.have.length(4);
+    }));
+
+  it('keeps an element that was listed only between two searches', () =>
+    new SimulatedGroup(1, { ...growOnly, replicas: 3 }).run(async (group) => {
+      await startWithDepartedHost(group, 8);
+      const expectAtAll = async (size: number) => {
+        await group.runtime.sleep(500);
+        for (const node of group.all) expect(namesIn(await node.find(POOL))).to.have.length(size);
+      };
+      await expectAtAll(4);
+      await group.get('node-3').register(partOf(3, 1));
+      await expectAtAll(5);
+      await group.get('node-3').unregister(POOL);
+      await expectAtAll(5);
+    }));
+
+  it('comes from the own copy of a holder that is cut off, while other members reject', () =>
+    new SimulatedGroup(1, { ...growOnly, replicas: 3 }).run(async (group) => {
+      await startWithDepartedHost(group, 10);
+      for (const node of group.all) group.cutOff(node);
+      const finds = group.all.map((node) =>
+        node.find(POOL, { timeoutMs: 1_000 }).then(
+          (pool) => namesIn(pool).length,
+          ({ code }) => code,
+        ),
+      );
+      expect([...new Set(await Promise.all(finds))]).to.have.members([4, 'ERR_LOOKUP_TIMEOUT']);
+    }));
+
+  it('does not make finds of other listed contacts ask the network', () =>
+    new SimulatedGroup(1, growOnly).run(async (group) => {
+      await startWithDepartedHost(group);
+      await group.get('node-1').register({ name: 'db', data: 1 });
+      await group.runtime.sleep(40_000);
+      expect(await group.msOf(group.get('node-0').find({ name: 'db' }))).to.equal(0);
+    }));
+
+  it('never shrinks for watchers inside or outside the cluster while its last agent restarts', async () => {
+    const world = new AgentMachines(() => growOnly);
+    await world.runtime.run(async () => {
+      const [reader, stayer, leaver] = [await world.add(), await world.add(), await world.add('program')];
+      await world.add();
+      const outsider = await world.group.start('127.1.2.1', [], {
+        ...growOnly,
+        seeds: [`memory://${reader.host}:${reader.port}`],
+      });
+      await stayer.ask('PUT', '/v1/names/pool', { data: partOf(1, 2).data });
+      await leaver.node.register(partOf(2, 2));
+      await world.runtime.sleep(15_000);
+      await leaver.stop('close');
+      const sizes = new Set<number>();
+      for (const node of [reader.node, outsider])
+        void (async () => {
+          for await (const pool of node.watch(POOL)) sizes.add(namesIn(pool).length);
+        })();
+      await world.runtime.sleep(5_000);
+      await stayer.stop('close', { graceMs: 60_000 });
+      await world.runtime.sleep(20_000);
+      sizes.add(namesIn(await reader.node.find(POOL)).length);
+      await stayer.start();
+      await world.runtime.sleep(20_000);
+      expect([...sizes]).to.eql([4]);
+    });
+  });
+});
