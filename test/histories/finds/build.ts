@@ -6,12 +6,14 @@ import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import { signed } from '../../../arbiters/signed.js';
 import { union } from '../../../arbiters/union.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
+import { joinCluster } from '../../../src/cluster/index.js';
 import { Disgover, Identity } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 
 export const current = {
   Disgover,
   Identity,
+  joinCluster,
   memory,
   compose,
   gSet,

@@ -1,4 +1,4 @@
-// Random histories of plain nodes that register, find, claim and watch.
+// Random histories of nodes that register, find, claim and watch.
 
 import { type Choose, chooser, oneIn, weighted } from '../../support/choose.js';
 import { conditionsOf } from '../conditions.js';
@@ -54,6 +54,8 @@ export interface FindHistory extends History<Kind> {
   readonly isPrefixed?: boolean;
   /** Whether half of the nodes have the option `strict`. */
   readonly hasStrictNodes?: boolean;
+  /** The nodes that join a cluster: all, or three of each four. */
+  readonly members?: 'all' | 'most';
 }
 
 export const names = ['db', 'api', 'job', 'cart'];
@@ -90,9 +92,23 @@ export function historyOf(seed: number, isCurrent = true): FindHistory {
   return variantOf(seed, { plain: 12, large: 2, prefixed: 1, merging: 1 });
 }
 
-/** A history whose arbiter merges. Half of them have large sets. */
+/** A history whose arbiter merges. Half of them have large sets, and a third have a cluster. */
 export function historyOfSets(seed: number): FindHistory {
-  return variantOf(seed, seed % 4 === 1 ? { scattered: 1 } : { small: 1, merging: 1, large: 2 });
+  const history = variantOf(seed, seed % 4 === 1 ? { scattered: 1 } : { small: 1, merging: 1, large: 2 });
+  // The variants seldom choose these sizes, and never for a large set.
+  const sized = { ...history, ...extremeSizes[seed % 20] };
+  return seed % 3 === 0 ? inCluster(sized) : sized;
+}
+
+const extremeSizes: Record<number, Partial<FindHistory>> = {
+  2: { nodes: 3, hasDialOnly: false },
+  10: { nodes: 60, k: 20, replicas: 4, hasKeys: false, hasBulk: false },
+};
+
+function inCluster(history: FindHistory): FindHistory {
+  // A member reads a set with leases from its list, which lacks the parts of other nodes.
+  const hasOutsiders = kits[history.arbiter].rule === 'set' && oneIn(chooser(history.seed + 0.375e9), 2);
+  return { ...history, isMixed: false, members: hasOutsiders ? 'most' : 'all' };
 }
 
 const setNames = arbiterNames.filter((name) => isSet(kits[name].rule));

@@ -1,6 +1,7 @@
 // The state of one history while it runs: the timeline, and the entries of the model.
 
 import { type Contact, type DisgoverOptions, type GivenContact, idOf } from '../../../src/index.js';
+import { withSets } from '../../../src/plugin.js';
 import { watchPeerRecords } from '../peer-records.js';
 import { type Print, Scene } from '../scene.js';
 import { besideSignedNames, type Kit, kits } from './arbiters.js';
@@ -32,6 +33,8 @@ export interface Watch {
   /** The last value, once there is one. */
   last?: { readonly contact: Contact | undefined };
 }
+
+const JOIN_MS = 5_000;
 
 const nameOf = new Map<string, string>(names.map((name) => [idOf(name), name]));
 
@@ -107,7 +110,27 @@ export class FindScene extends Scene<FindHistory, Machine> {
     );
     const how = `${transports.join('+')}${isClientOnly ? ', dial-only' : ''}`;
     this.trace(machine, `has started at ${address} (${how}), id ${node.id}, ${node.state}`);
+    this.onStarted(machine);
+    if (this.isMember(place)) await this.#joinCluster(machine);
     return machine;
+  }
+
+  /** Runs before any step can call the node. */
+  protected onStarted(_machine: Machine): void {}
+
+  isMember({ slot }: Place): boolean {
+    const { members } = this.history;
+    return members === 'all' || (members === 'most' && slot % 4 !== 3);
+  }
+
+  async #joinCluster(machine: Machine): Promise<void> {
+    const joined = this.buildOf(machine)
+      .joinCluster(machine.node)
+      .catch((error) => {
+        if (machine.stoppedAt > this.now) this.fail('exception', machine, error.stack);
+      });
+    // The call never ends if its process is killed.
+    await Promise.race([joined, this.sleep(JOIN_MS)]);
   }
 
   /** Lets a call run beside the next steps. */
@@ -124,6 +147,9 @@ export class FindScene extends Scene<FindHistory, Machine> {
 
   #optionsOf(machine: Machine): Partial<DisgoverOptions> {
     const options = { ...this.#kitOptionsOf(machine), ...(this.isStrict(machine) && { strict: true }) };
+    // A member that has seen no merge would take the only listed part for the whole.
+    if (this.history.members && this.kit.isCustom && options.arbiter)
+      options.arbiter = withSets(options.arbiter, ({ id }: Contact) => nameOf.has(id));
     return this.history.isPrefixed ? { ...options, ...besideSignedNames(names, options) } : options;
   }
 

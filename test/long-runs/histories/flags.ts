@@ -18,7 +18,7 @@ export const flags = {
     effects.flatMap((effect) => Object.keys(faults[effect])),
     'the kinds of fault, instead of those that the seed chooses',
   ),
-  released: text('for histories of finds: a built clone of an earlier release, which half of the nodes run'),
+  released: text('for finds or sets: a built clone of an earlier release, which half of the nodes run'),
   control: flag('short for --family control'),
   only: integers(0, 1_000, 'run only the steps with these numbers', []),
   shrink: integer(0, 1_000, 'wrong histories that are shrunk and told, one of each kind', 3),

@@ -32,11 +32,9 @@ export class MixedScene extends FindScene {
     return this.#network === 'mixed' && this.#halfOf(place) === 'upgraded' ? current : this.#released;
   }
 
-  override async start(place: Place): Promise<Machine> {
-    const machine = await super.start(place);
-    if (this.buildOf(place) === current) this.note(machine, 'is new');
+  protected override onStarted(machine: Machine): void {
+    if (this.buildOf(machine) === current) this.note(machine, 'is new');
     else this.#adapt(machine);
-    return machine;
   }
 
   override fail(kind: string, machine: Machine | undefined, text: string): void {
@@ -45,6 +43,9 @@ export class MixedScene extends FindScene {
     if (isReleased && kind === 'invented contact') return;
     // Such a find was judged without its options.
     if (isReleased && this.#lacksAlive && /^find \w+ \{"(alive|maxAgeMs)"/.test(text)) return;
+    // Up to 0.8, a member answers from its list alone unless the find is `fresh`.
+    const readsList = isReleased && this.isMember(machine) && /^find \w+ \{(?!"fresh")/.test(text);
+    if (readsList && this.kit.rule === 'set' && /^set (lacks|has lost)/.test(kind)) return;
     this.wrong.push({ kind, half: machine === undefined ? 'kept' : this.#halfOf(machine) });
     super.fail(kind, machine, text);
   }

@@ -1,7 +1,7 @@
-// Each random history of plain nodes twice: with all nodes of an earlier release, and with half of them new.
+// Each random history of finds or sets twice: with all nodes of an earlier release, and with half of them new.
 
 import type { Build } from '../../histories/finds/build.js';
-import { finds } from '../../histories/finds/family.js';
+import { finds, sets } from '../../histories/finds/family.js';
 import { type FindHistory, historyOf } from '../../histories/finds/history.js';
 import { titleOf } from '../../histories/history.js';
 import { explain, type Family, run, shrink } from '../../histories/runner.js';
@@ -9,6 +9,7 @@ import { exportsOf, packagesOf } from '../../support/built/released.js';
 import { printFigures } from '../../support/runs/figures.js';
 import { printTable } from '../../support/runs/report.js';
 import { record } from '../../support/runs/results.js';
+import { UsageError } from '../../support/runs/usage-error.js';
 import { adjusted, type Parameters, repeatedFlags } from './flags.js';
 import { type Half, MixedScene, type Network } from './mixed-scene.js';
 
@@ -20,22 +21,28 @@ type FamilyOf = (network: Network) => Family<MixedScene>;
 
 export async function runMixed(parameters: Parameters, folder: string): Promise<void> {
   const { seed: first, seeds, trace } = parameters;
-  const subPaths = ['', '/transports/memory', ...ARBITERS.map((name) => `/arbiters/${name}`)];
+  const name = parameters.family?.join() ?? 'finds';
+  if (name !== 'finds' && name !== 'sets')
+    throw new UsageError('--released: name one --family, finds or sets');
+  const family = name === 'sets' ? sets : { ...finds, historyOf: (seed: number) => historyOf(seed, false) };
+  const subPaths = ['', '/cluster', '/transports/memory', ...ARBITERS.map((name) => `/arbiters/${name}`)];
   const released = await exportsOf<Build>(packagesOf(folder, '').old, subPaths);
   const familyOf: FamilyOf = (network) => ({
-    ...finds,
+    ...family,
     sceneOf: (history, print) => new MixedScene(history, released, network, print),
   });
 
   const wrong: { seed: number; network: Network; kind: string; half: Half }[] = [];
   const suspects: { history: FindHistory; kind: string }[] = [];
   for (let seed = first; seed < first + seeds; seed++) {
-    const history = adjusted(historyOf(seed, false), parameters);
+    const history = adjusted(family.historyOf(seed), parameters);
     const kinds = { released: [] as string[], mixed: [] as string[] };
     for (const network of ['released', 'mixed'] as const) {
       if (trace) console.log(`\n${titleOf(history)}, ${network}`);
       const scene = await run(familyOf(network), history, { print: trace ? console.log : undefined });
       wrong.push(...scene.wrong.map((one) => ({ seed, network, ...one })));
+      if (network === 'mixed')
+        for (const line of scene.failures.values()) console.log(`seed ${seed}: ${line}`);
       kinds[network] = [...scene.failures.keys()];
     }
     const added = kinds.mixed.filter((kind) => !hasKind(kinds.released, kind));
@@ -74,6 +81,7 @@ export async function runMixed(parameters: Parameters, folder: string): Promise<
     { name: 'histories', value: seeds, unit: '' },
     { name: 'wrong ones, released', value: historiesOf(alone), unit: '' },
     { name: 'wrong ones, mixed', value: historiesOf(mixed), unit: '', most: historiesOf(alone) },
+    { name: 'wrong ones, at new nodes', value: historiesOf(among('mixed', undefined, 'upgraded')), unit: '' },
     { name: 'wrong answers, released', value: alone.length, unit: '' },
     { name: 'wrong answers, mixed', value: mixed.length, unit: '', most: alone.length },
     {
