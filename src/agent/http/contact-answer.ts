@@ -6,6 +6,7 @@ import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Cluster, Health } from '../../cluster/index.js';
 import type { Contact } from '../../index.js';
 import { etagOf } from '../registry/contact-versions.js';
+import type { WriteOptions } from '../registry/preconditions.js';
 import { describeHealth } from '../registry/record.js';
 import { JSON_HEADERS, json, NameOfService, type Reply, reply, textOfJson } from './answer.js';
 import type { Call } from './call.js';
@@ -70,15 +71,14 @@ export function notFound(
  * The test for the request's `If-Match` and `If-None-Match`, or `undefined` if it has neither. The test throws
  * `ERR_REVISION_CONFLICT` if the current contact does not meet them.
  */
-export function conditionOf(
-  call: Pick<Call, 'header'>,
-): ((current: Contact | undefined) => void) | undefined {
+export function conditionOf(call: Pick<Call, 'header'>): WriteOptions['expect'] {
   const [match, noneMatch] = [call.header('if-match'), call.header('if-none-match')];
   if (match === undefined && noneMatch === undefined) return undefined;
-  return (current) => {
+  return (current, wholeSet) => {
     const have = current && etagOf(current);
+    const isNamedIn = (list: string) => names(list, have) || names(list, wholeSet && etagOf(wholeSet));
     const isMet =
-      (match === undefined || names(match, have)) && (noneMatch === undefined || !names(noneMatch, have));
+      (match === undefined || isNamedIn(match)) && (noneMatch === undefined || !isNamedIn(noneMatch));
     if (!isMet)
       throw new DisgoverError('REVISION_CONFLICT', `have ${have ?? 'none'}, sent ${match ?? noneMatch}`);
   };

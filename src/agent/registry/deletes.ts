@@ -6,6 +6,7 @@ import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
 import { type Contact, type ContactId, type Disgover, DisgoverError, type FindOptions } from '../../index.js';
+import { addressedBy } from './clients.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';
 import type { Records } from './records.js';
 import { HOST_MS, isLiving, type Rivals } from './rivals.js';
@@ -76,7 +77,7 @@ export class Deletes {
     const tombstones = rivals.tombstonesFor(ended, record !== undefined);
     if (tombstones.length + earlier.length > 0) preconditions.checkAdmitted();
     else if (record === undefined) return undefined;
-    await records.apply(id, { type: 'delete' }, tombstones);
+    await records.apply(id, { type: 'delete', to: record && addressedBy(record, undefined) }, tombstones);
     for (const listing of earlier) await deleteByTakeOver(node, rivals, listing);
     return ended;
   }

@@ -2,9 +2,11 @@
 
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
-import { type Contact, type ContactId, type ContactInput, DisgoverError } from '../../index.js';
+import { type Contact, type ContactId, DisgoverError } from '../../index.js';
+import type { Given } from './contact-versions.js';
 import { type Handle, isFirst, placeOf, readHandle } from './handle.js';
-import type { RegistrationRecord } from './record.js';
+import { isShareable, type Parts } from './parts.js';
+import { clientsOf, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { type Rivals, repeats } from './rivals.js';
 import type { Stamps } from './stamps.js';
@@ -14,8 +16,11 @@ const MAX_LOST_PUTS = 8;
 
 /** If one of the functions throws, the call ends with this error and has changed nothing. */
 export interface WriteOptions {
-  /** Gets the current contact, failing or not. No other write of the id at this agent intervenes. */
-  readonly expect?: ((current: Contact | undefined) => void) | undefined;
+  /**
+   * Gets the current contact, failing or not. No other write of the id at this agent intervenes. `wholeSet` also has the
+   * elements of a set that are not in the cluster's list.
+   */
+  readonly expect?: ((current: Contact | undefined, wholeSet?: Contact) => void) | undefined;
   /** Called with each contact that the write could change or end, also those of stopped agents. */
   readonly authorize?: ((contact: Contact) => void) | undefined;
   /** The call acts only on the registration with this handle. @throws DisgoverError `ERR_SUPERSEDED`. */
@@ -23,7 +28,7 @@ export interface WriteOptions {
 }
 
 interface Put {
-  readonly contact: ContactInput;
+  readonly contact: Given;
   readonly isStandby: boolean | undefined;
 }
 
@@ -31,6 +36,7 @@ export const superseded = (host: string): DisgoverError =>
   new DisgoverError('SUPERSEDED', `${host} has another registration in its place`);
 
 export interface PreconditionsDeps {
+  readonly parts: Parts;
   readonly stamps: Stamps;
   readonly records: Records;
   readonly rivals: Rivals;
@@ -74,13 +80,18 @@ export class Preconditions {
     record: RegistrationRecord | undefined,
     put: Put | undefined,
   ): RegistrationRecord | undefined {
-    const { rivals } = this.#deps;
+    const { rivals, parts } = this.#deps;
+    const addsTo = ({ contact }: Pick<Listing, 'contact'>) =>
+      put !== undefined && parts.addsTo(contact, put.contact);
+    // The clients of a set do not supersede each other.
+    if (record && isShareable(record) && !put?.isStandby && (parts.isShared(record) || addsTo(record)))
+      return put || clientsOf(record).some(({ handle }) => handle === held.handle) ? record : undefined;
     const isOwn = held.handle === record?.handle;
     // A late put from before a demotion has the place of the former primary.
     if (isOwn && !(put && record.isStandby && !held.isStandby && !put.isStandby)) return record;
     if (record !== undefined && !isOwn && !this.#replacesRecord(held, record)) throw superseded('this agent');
     const rows = held.isStandby || (isFirst(held) && put?.isStandby) ? [] : rivals.primariesOf(id);
-    const successor = rows.find((row) => !this.#replacesRow(held, row, put));
+    const successor = rows.find((row) => !this.#replacesRow(held, row, put) && !addsTo(row));
     if (successor !== undefined) throw superseded(rivals.hostOf(successor));
     // A first put changes its predecessor's record, as a put without a handle does.
     return isOwn || (put !== undefined && isFirst(held)) ? record : undefined;

@@ -16,6 +16,7 @@ import {
   type Runtime,
 } from '../../index.js';
 import { type Check, checkCount, checkTtl, readChecks } from './check.js';
+import { addressedBy, type Sharing } from './clients.js';
 import { hasConsulId } from './consul-id.js';
 import {
   contains,
@@ -28,10 +29,11 @@ import {
 } from './contact-versions.js';
 import { type Handle, isFirst, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
+import { isShareable, type Parts } from './parts.js';
 import { type Preconditions, superseded, type WriteOptions } from './preconditions.js';
 import type { CheckPolicy } from './probes/policy.js';
 import type { Prober } from './probes/prober.js';
-import { type CheckChange, checksWithout, keptState, type RegistrationRecord } from './record.js';
+import { type CheckChange, checksWithout, clientsOf, keptState, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { HOST_MS, isLiving, type Rivals } from './rivals.js';
 import type { Stamps } from './stamps.js';
@@ -95,6 +97,7 @@ export interface PutsDeps {
   readonly records: Records;
   readonly order: WriteOrder;
   readonly rivals: Rivals;
+  readonly parts: Parts;
   readonly stamps: Stamps;
   readonly preconditions: Preconditions;
   /** Whether the holders have yet to respond to the last put of the id. */
@@ -139,7 +142,12 @@ export class Puts {
       const reading = readSet?.().then((set) => {
         foundSet = set;
       });
-      return Promise.all([this.#probe(id, checked, options), this.#learnOwningKey(id), asking, reading]);
+      return Promise.all([
+        this.#probe(id, checked, options, given),
+        this.#learnOwningKey(id),
+        asking,
+        reading,
+      ]);
     };
     const write = () => {
       // A client that has given up may have sent its next write to another agent.
@@ -161,7 +169,10 @@ export class Puts {
   /** A renewal adds no elements, so it need not read its set. */
   #readerOfSet(given: Given): (() => Promise<Contact | undefined>) | undefined {
     const read = this.#deps.rows.host.versions.readerOfSet(given);
-    return read && this.#records.get(given.id)?.digest !== digestOf(given) ? read : undefined;
+    const record = this.#records.get(given.id);
+    if (read === undefined || record === undefined) return read;
+    const digest = digestOf(given);
+    return clientsOf(record).some((client) => client.digest === digest) ? undefined : read;
   }
 
   /** As `Registry.setCheck`. */
@@ -174,8 +185,14 @@ export class Puts {
     const probe = async () => this.#records.get(id) && this.#probe(id, checked, options);
     return this.#deps.order.runProbed(id, checked.checks, probe, async () => {
       const record = this.#preconditions.check(id, options);
-      if (record)
-        await this.#records.apply(id, { type: 'checks', ...checked, others: othersOf(record, checked) });
+      const client = record && clientsOf(record).at(-1);
+      if (client)
+        await this.#records.apply(id, {
+          type: 'checks',
+          ...checked,
+          others: othersOf(client, checked),
+          to: [client],
+        });
       return record !== undefined;
     });
   }
@@ -233,9 +250,11 @@ export class Puts {
     foundSet: Contact | undefined,
   ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
-    const { stamps } = this.#deps;
+    const { stamps, parts } = this.#deps;
     const { ttl, standby, isHeartbeat = true, isDeclared } = options;
-    const before = this.#preconditions.check(id, options, { contact: given, isStandby: standby });
+    let before = this.#preconditions.check(id, options, { contact: given, isStandby: standby });
+    const trimmed = before && foundSet && parts.trimmedFor(given, before, foundSet);
+    if (trimmed) before = await this.#records.apply(id, { type: 'revised', contact: trimmed });
     const held = options.handle === undefined ? undefined : readHandle(options.handle);
     const isKnownClient = held !== undefined && !isFirst(held);
     const isReturning = isKnownClient && before === undefined;
@@ -246,12 +265,22 @@ export class Puts {
     const isStandby = standby || undefined;
     const isNew = this.#rivals.current(id, before) === undefined;
     const digest = digestOf(given);
-    if (isStandby && (!isKnownClient || isReturning)) this.#checkNoPrimary(id, digest, isReturning);
+    if (isStandby && (!isKnownClient || isReturning || before?.clients?.[1]))
+      this.#checkNoPrimary(id, digest, isReturning);
+    const isOfConsul = hasConsulId(given, this.#deps.rows.host.contact.id) || undefined;
+    const sharing =
+      before && isShareable({ isStandby, isDeclared, isOfConsul })
+        ? parts.sharingOf(before, given, { digest, ttl }, held)
+        : undefined;
+    const own = sharing ? sharing.own : before;
     // Clients repeat a registration to renew it. A new version each time would cause traffic to all members.
-    const isRepeated = before?.digest === digest && (isStandby || this.#winsAsItIs(before));
+    const isRepeated = before && own?.digest === digest && (isStandby || this.#winsAsItIs(before));
     // A standby and a declared service replace the record, whatever the arbiter prefers.
     const incumbent = isStandby || isDeclared ? undefined : before;
-    const contact = before && isRepeated ? before.contact : this.#versionOf(given, incumbent, foundSet);
+    const contact =
+      before && isRepeated ? before.contact : this.#versionOf(given, incumbent, foundSet, sharing);
+    let ownContact = contact;
+    if (sharing) ownContact = isRepeated ? own.contact : this.#shareOf(given, own);
     if (before === undefined) this.#rivals.checkOwner(contact);
     const ended = isStandby ? [] : this.#rivals.of(contact);
     const winner = ended.find((rival) => !this.#wins(contact, rival));
@@ -263,7 +292,7 @@ export class Puts {
     // A standby has no place among the primaries. It gets one when it is promoted.
     const keepsPlace = held !== undefined && !held.isStandby && !isStandby;
     const next = keepsPlace ? this.#stampAt(id, held, tombstones) : stamps.newPlace(id);
-    const same = before?.contact === contact ? before : undefined;
+    const same = own?.contact === ownContact ? own : undefined;
     // A renewal keeps its stamp and is not gossiped. Other puts need a stamp above the tombstones in flight.
     const isRenewal =
       isHeartbeat && !isFirst(held) && (ttl !== undefined || checked.checks.some((check) => check.ttl));
@@ -271,10 +300,21 @@ export class Puts {
     const stamp = isSame ? same.stamp : next;
     const handle = held === undefined ? next : stamps.capped(id, held.handle);
     stamps.see(id, handle);
-    const filled = same?.filled ?? filledFields(given, contact);
-    const isOfConsul = hasConsulId(given, this.#deps.rows.host.contact.id) || undefined;
+    const filled = same?.filled ?? filledFields(given, ownContact);
     const declared = declaredTerms(isDeclared, before, { ...checked, others });
-    const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, ttl, ...declared };
+    const hasOwnHandle = held && (own?.handle === handle ? own.hasOwnHandle : parts.mayBeSet(given));
+    const terms = {
+      contact: ownContact,
+      stamp,
+      handle,
+      digest,
+      filled,
+      isStandby,
+      isOfConsul,
+      ttl,
+      ...declared,
+      ...(hasOwnHandle && { hasOwnHandle }),
+    };
     // A contact that moves here brings its maintenance along. Promoting this agent's own standby is not a move.
     const mayBeMove = before === undefined || (before.isStandby && before.digest !== digest);
     const maintenance =
@@ -282,20 +322,38 @@ export class Puts {
     const answer = contact.contact;
     const record = (await this.#records.apply(
       id,
-      { type: 'put', terms, ...checked, others, isHeartbeat, maintenance },
+      {
+        type: 'put',
+        terms,
+        ...checked,
+        others,
+        isHeartbeat,
+        maintenance,
+        sharing: sharing && { ...sharing, part: contact },
+      },
       [...tombstones, ...this.#rivals.marksFor(contact, ended)],
     )) as RegistrationRecord;
+    const client = record.clients?.at(-1) ?? record;
     const listed = this.#deps.rows.directory.find(id);
     const isMerged =
       listed !== undefined && listed !== contact && !isStandby && this.#rivals.areParts(contact, listed);
     return {
       contact: isMerged ? listed.contact : answer,
       isNew,
-      handle: writeHandle(record),
-      health: this.#records.healthOf(record),
+      handle: writeHandle(client),
+      health: this.#records.healthOf(client),
       ended,
-      ...(ttl !== undefined && leaseOf(record)),
+      ...(ttl !== undefined && leaseOf(client)),
     };
+  }
+
+  /** The client's own elements. Without leases, these include its earlier ones. */
+  #shareOf(given: Given, own: RegistrationRecord | undefined): EncodedContact {
+    const { host } = this.#deps.rows;
+    const next = nextVersion(host, given);
+    return own && this.#deps.parts.mayBeGrowOnly(own.contact.contact)
+      ? this.#rivals.decide(own.contact, next)
+      : next;
   }
 
   /** The client keeps its place, so its stamp rises as little as it must. */
@@ -309,10 +367,16 @@ export class Puts {
   async #probe(
     id: ContactId,
     { checks, remote, results }: Checked,
-    { authorize }: PutOptions,
+    { authorize, handle }: PutOptions,
+    given?: Given,
   ): Promise<void> {
     const record = this.#preconditions.check(id, { authorize });
-    const fresh = checks.filter((check) => !check.ttl && !check.status && !keptState(record, check));
+    // A new client of a set inherits no result from the others.
+    const known =
+      record && given && this.#deps.parts.isShared(record)
+        ? addressedBy(record, handle).find(({ digest }) => handle !== undefined || digest === digestOf(given))
+        : record;
+    const fresh = checks.filter((check) => !check.ttl && !check.status && !keptState(known, check));
     await Promise.all(
       fresh.map(async (check) => results.set(check, await this.#deps.prober.first(check, remote))),
     );
@@ -323,6 +387,7 @@ export class Puts {
     given: Given,
     before: RegistrationRecord | undefined,
     foundSet: Contact | undefined,
+    sharing: Sharing | undefined,
   ): EncodedContact {
     const { host } = this.#deps.rows;
     // A waiting standby may have a later version than the listed contact that the client has read.
@@ -331,8 +396,12 @@ export class Puts {
     const next = nextVersion(host, listed ? withoutCopiedVersion(host, given, listed.contact) : given);
     host.versions.check(next, foundSet);
     if (before === undefined) return next;
-    // A put replaces this agent's part of a set, also if it has no set any more.
-    if (host.isPart(next.contact) || host.isPart(before.contact.contact)) return next;
+    // A put replaces its client's elements of a set with leases, also if it has no set any more.
+    if (host.isPart(next.contact) || host.isPart(before.contact.contact))
+      return this.#deps.parts.withOthers(
+        { contact: next, filled: filledFields(given, next) },
+        sharing?.others ?? [],
+      );
     const kept = this.#rivals.decide(before.contact, next);
     // A waiting standby is not registered at the node, so `versions.check` above has not counted its elements.
     if (kept.isLarge) host.versions.check(kept, foundSet);
@@ -345,7 +414,12 @@ export class Puts {
   /** A standby replaces no other contact. One that registers again retries, because the primary is earlier and may end. */
   #checkNoPrimary(id: ContactId, digest: number, isReturning: boolean): void {
     const record = this.#preconditions.check(id, {});
-    if (record === undefined || record.isStandby || record.digest === digest) return;
+    if (
+      record === undefined ||
+      record.isStandby ||
+      (record.digest === digest && clientsOf(record).length === 1)
+    )
+      return;
     if (isReturning)
       throw new DisgoverError('BUSY', 'this agent has an earlier primary: retry when it has ended');
     throw new DisgoverError('REVISION_CONFLICT', 'this agent has the primary: give the standby to another');

@@ -7,14 +7,15 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
-import type { Contact, ContactId, Disgover } from '../../index.js';
+import { bytesOfContactId, type Contact, type ContactId, type Disgover } from '../../index.js';
 import type { Store } from '../store/store.js';
 import { versionAfter } from './contact-versions.js';
+import type { Parts } from './parts.js';
 import type { RecordEvent, RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { isMarked } from './repetitions.js';
 import { takeBack } from './restore.js';
-import type { Rivals } from './rivals.js';
+import { HOST_MS, type Rivals } from './rivals.js';
 import type { Stamps } from './stamps.js';
 
 /** The time in which a new row normally reaches all members. */
@@ -25,6 +26,7 @@ export interface ReconcilerDeps {
   readonly rows: AgentRows;
   readonly records: Records;
   readonly rivals: Rivals;
+  readonly parts: Parts;
   readonly stamps: Stamps;
   readonly store: Pick<Store, 'onRecovered'>;
 }
@@ -37,6 +39,8 @@ export class Reconciler {
   readonly #contested = new Set<EncodedContact>();
   // Ids whose next version could not be stored. Bounded by the records.
   readonly #unrevised = new Set<ContactId>();
+  // Failing parts whose set is being read, or has turned out to have elements of other hosts.
+  readonly #failingParts = new WeakMap<EncodedContact, 'reading' | 'needed'>();
   readonly #stopped = new AbortController();
   #isPublishing = false;
   #isReviewDue = false;
@@ -61,8 +65,11 @@ export class Reconciler {
     const { versions } = rows.host;
     const record = records.get(id);
     if (this.#stopped.signal.aborted) return;
-    if (record === undefined || !this.#belongsInDht(record))
+    if (record === undefined || !this.#belongsInDht(record)) {
+      if (record && !record.isStandby && this.#deps.parts.mayBeGrowOnly(record.contact.contact))
+        return void this.#withdrawUnlessNeeded(record, cause);
       return this.#asOwnChange(() => versions.withdraw(id));
+    }
     const { contact } = record;
     if (versions.own(id) === contact) return;
     // After its withdrawal, a signed contact would be refused as a replay, so it needs a new version.
@@ -128,12 +135,40 @@ export class Reconciler {
   }
 
   /**
-   * A failing record is withdrawn, because it can be published again. That is not so for a `gSet` without leases: the
+   * A contact of another merging arbiter than `gSet` may describe one server, which must be hidden when it fails. So it
+   * stays only if the holders have elements that it could not bring back.
+   */
+  async #withdrawUnlessNeeded({ contact }: RegistrationRecord, cause: RecordEvent['type']): Promise<void> {
+    const { node, records, rows, parts } = this.#deps;
+    const { versions } = rows.host;
+    const { id } = contact;
+    if (this.#failingParts.has(contact)) return;
+    this.#failingParts.set(contact, 'reading');
+    const found = await node
+      .find(bytesOfContactId(id), { fresh: true, timeoutMs: HOST_MS })
+      .catch(() => undefined);
+    records.later(id, async () => {
+      this.#failingParts.delete(contact);
+      const record = records.get(id);
+      if (record?.contact !== contact || this.#belongsInDht(record)) return;
+      const set = found ?? versions.latest(id);
+      if (set !== undefined && parts.lacksElementsOf(record, set)) {
+        this.#failingParts.set(contact, 'needed');
+        this.onPublished(id, cause);
+      } else if (cause === 'restored' && versions.own(id) === undefined) versions.retract(contact);
+      else this.#asOwnChange(() => versions.withdraw(id));
+    });
+  }
+
+  /**
+   * A failing record is withdrawn, because it can be published again. That is not so for a set without leases: the
    * withdrawal of its last part also deletes the elements of hosts that have left. Such a part only leaves the list.
    */
   #belongsInDht(record: RegistrationRecord): boolean {
     const { records, rows, rivals } = this.#deps;
-    if (isFailing(records.healthOf(record)) && !rows.host.versions.outlivesHost(record.contact)) return false;
+    const isNeeded = () =>
+      rows.host.versions.outlivesHost(record.contact) || this.#failingParts.get(record.contact) === 'needed';
+    if (isFailing(records.healthOf(record)) && !isNeeded()) return false;
     const listed = record.isStandby ? rows.directory.find(record.contact.id) : undefined;
     if (listed === undefined || listed.equals(record.contact)) return true;
     return (

@@ -36,6 +36,8 @@ export interface Terms {
   readonly stamp: number;
   /** Distinguishes this registration from earlier and later ones of the same id. */
   readonly handle: number;
+  /** The client has begun with a put that had a handle. Noted only for contacts that may be sets. */
+  readonly hasOwnHandle?: boolean | undefined;
   /** A hash of the contact as the client sent it, to recognize a repeated put. */
   readonly digest: number;
   /** The fields of the contact that the arbiter has filled in. */
@@ -62,6 +64,8 @@ export interface RegistrationRecord extends Terms {
   readonly isLapsed?: boolean | undefined;
   /** A service without a check has reported a failure. */
   readonly hasFailed?: boolean | undefined;
+  /** The clients that share a part of a set, in the order of their last puts (see clients.ts). */
+  readonly clients?: readonly RegistrationRecord[] | undefined;
 }
 
 /** How long a maintenance outlives the lease of its record. */
@@ -188,8 +192,17 @@ export function transition(
   }
 }
 
+export function clientsOf(record: RegistrationRecord): readonly RegistrationRecord[] {
+  return record.clients ?? [record];
+}
+
+/** The checks of all clients. */
+export function checksOf(record: RegistrationRecord | undefined): readonly CheckState[] | undefined {
+  return record?.clients?.flatMap(({ checks = [] }) => checks) ?? record?.checks;
+}
+
 export function awaitsProbe(record: RegistrationRecord | undefined): boolean {
-  return record?.checks?.some(({ result }) => result?.reason === NOT_PROBED) ?? false;
+  return checksOf(record)?.some(({ result }) => result?.reason === NOT_PROBED) ?? false;
 }
 
 /** `ofAgent`: the maintenance of the whole agent. */

@@ -10,18 +10,19 @@ import { type ContactId, DisgoverError, type Logger, type Runtime } from '../../
 import type { Store } from '../store/store.js';
 import { CheckIndex } from './check-index.js';
 import { isSameHealth, NOT_PROBED } from './check-state.js';
+import { type PartEvent, type PartTransition, partTransition } from './clients.js';
 import { Outages } from './outages.js';
+import type { Parts } from './parts.js';
 import type { Prober } from './probes/prober.js';
 import {
   awaitsProbe,
+  checksOf,
   describeHealth,
   healthOf,
   maintenanceOf,
   type RecordEvent,
   type RegistrationRecord,
   rowStateOf,
-  type Transition,
-  transition,
 } from './record.js';
 import { unmarked } from './repetitions.js';
 import type { Stamps } from './stamps.js';
@@ -35,6 +36,7 @@ export interface RecordsDeps {
   /** As `AgentOptions.graceMs`. */
   readonly graceMs: number;
   readonly prober: Prober;
+  readonly parts: Parts;
   readonly stamps: Stamps;
   /** The record of an id has another row now, or has ended. */
   readonly onPublished: (id: ContactId, cause: RecordEvent['type']) => void;
@@ -136,13 +138,13 @@ export class Records {
    */
   async apply(
     id: ContactId,
-    event: RecordEvent,
+    event: PartEvent,
     given: readonly Tombstone[] = [],
   ): Promise<RegistrationRecord | undefined> {
-    const { runtime, rows } = this.#deps;
+    const { rows } = this.#deps;
     this.checkOpen();
     const before = this.get(id);
-    const next = transition(before, event, wallClock(runtime));
+    const next = this.#transition(before, event);
     const tombstones =
       before && before.digest !== next.record?.digest ? [...given, ...unmarked(rows, before)] : given;
     if (before && !next.record && (event.type === 'probed' || event.type === 'overdue'))
@@ -180,14 +182,16 @@ export class Records {
     const excusedMs = rows.isInGrace() ? Number.POSITIVE_INFINITY : graceMs;
     // If the other members have dropped an instance, an expired report must not list it again.
     const excusedReportMs = !isInGrace && rows.hasCompared() ? 0 : excusedMs;
-    if (record.checks?.some(({ check }) => check.ttl === undefined))
+    if (checksOf(record)?.some(({ check }) => check.ttl === undefined))
       this.#firstProbeAt = Math.max(this.#firstProbeAt + FIRST_PROBES_APART_MS, runtime.now());
     const probeMs = Math.max(0, this.#firstProbeAt - runtime.now());
-    const next = transition(
-      record,
-      { type: 'restored', excusedMs, excusedReportMs, isInGrace, probeMs },
-      wallClock(runtime),
-    );
+    const next = this.#transition(record, {
+      type: 'restored',
+      excusedMs,
+      excusedReportMs,
+      isInGrace,
+      probeMs,
+    });
     // The store still has the registration if this fails, so it is served anyway.
     if (isChanged || next.store)
       await this.#save(id, next.record, tombstones).catch(() => this.#unsaved.add(id));
@@ -224,6 +228,13 @@ export class Records {
     await Promise.allSettled(Array.from(this.#unsaved, (id) => this.#save(id, this.get(id))));
   }
 
+  #transition(before: RegistrationRecord | undefined, event: PartEvent): PartTransition {
+    const next = partTransition(before, event, wallClock(this.#deps.runtime));
+    if (next.record?.clients === undefined || event.type === 'revised') return next;
+    const record = this.#deps.parts.updated(before, next.record);
+    return record === next.record ? next : { ...next, record, store: next.store ?? 'later' };
+  }
+
   async #save(
     id: ContactId,
     record: RegistrationRecord | undefined,
@@ -243,7 +254,7 @@ export class Records {
     }
   }
 
-  #publish(id: ContactId, next: Transition, cause: RecordEvent['type']): void {
+  #publish(id: ContactId, next: PartTransition, cause: RecordEvent['type']): void {
     const { record } = next;
     const before = this.get(id);
     // A tombstone for the ended record may still arrive, and must not cover the next one.
@@ -251,7 +262,8 @@ export class Records {
     if (record === undefined) this.#records.delete(id);
     else this.#records.set(id, record);
     if (!this.#isClosed) this.#timers.apply(id, next);
-    if (record?.checks !== before?.checks) this.#checkIndex.update(id, before?.checks, record?.checks);
+    const [formerChecks, checks] = [checksOf(before), checksOf(record)];
+    if (checks !== formerChecks) this.#checkIndex.update(id, formerChecks, checks);
     const isSame =
       isSameHealth(this.healthOf(record), this.healthOf(before)) &&
       isSameHealth(record?.maintenance, before?.maintenance);

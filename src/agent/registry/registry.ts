@@ -23,19 +23,21 @@ import { AgentMaintenance } from './agent-maintenance.js';
 import type { Check } from './check.js';
 import { meansOnlyTtlCheck } from './check-ids.js';
 import type { Report } from './check-state.js';
+import { addressedBy } from './clients.js';
 import { Deletes } from './deletes.js';
 import { firstHandle, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
+import { Parts } from './parts.js';
 import { Preconditions, type WriteOptions } from './preconditions.js';
 import type { Probe } from './probe.js';
 import { CheckPolicy } from './probes/policy.js';
 import { Prober } from './probes/prober.js';
 import { type PutOptions, Puts, type Registered } from './puts.js';
 import { Reconciler } from './reconciler.js';
-import { checksWithout, type RecordEvent, type RegistrationRecord, stateOf } from './record.js';
+import { checksWithout, clientsOf, type RecordEvent, type RegistrationRecord, stateOf } from './record.js';
 import { Records } from './records.js';
 import { restore } from './restore.js';
-import { isLiving, Rivals } from './rivals.js';
+import { HOST_MS, isLiving, Rivals } from './rivals.js';
 import { Stamps } from './stamps.js';
 import { StoredTombstones } from './stored-tombstones.js';
 import { WriteOrder } from './write-order.js';
@@ -65,6 +67,7 @@ export class Registry implements RowListener {
   readonly #records: Records;
   readonly #order: WriteOrder;
   readonly #rivals: Rivals;
+  readonly #parts: Parts;
   readonly #stamps: Stamps;
   readonly #preconditions: Preconditions;
   readonly #puts: Puts;
@@ -77,6 +80,8 @@ export class Registry implements RowListener {
   constructor(deps: RegistryDeps) {
     this.#deps = deps;
     this.#rivals = new Rivals(deps.rows, deps.store.nodeIds());
+    const parts = new Parts(deps.rows, this.#rivals);
+    this.#parts = parts;
     const policy = new CheckPolicy({ runtime: deps.runtime, networks: deps.checkNetworks ?? [] });
     const prober = new Prober({ ...deps, policy });
     const stamps = new Stamps(deps);
@@ -84,11 +89,19 @@ export class Registry implements RowListener {
     this.#records = new Records({
       ...deps,
       stamps,
+      parts,
       prober,
       onPublished: (id, cause) => this.#reconciler.onPublished(id, cause),
     });
     this.#order = new WriteOrder({ ...deps, records: this.#records });
-    const shared = { ...deps, stamps, records: this.#records, order: this.#order, rivals: this.#rivals };
+    const shared = {
+      ...deps,
+      stamps,
+      parts,
+      records: this.#records,
+      order: this.#order,
+      rivals: this.#rivals,
+    };
     const preconditions = new Preconditions(shared);
     this.#preconditions = preconditions;
     const find = this.find.bind(this);
@@ -111,6 +124,7 @@ export class Registry implements RowListener {
       records: this.#records,
       rivals: this.#rivals,
       stamps: this.#stamps,
+      parts: this.#parts,
     });
   }
 
@@ -175,10 +189,16 @@ export class Registry implements RowListener {
     return found;
   }
 
-  /** Whether a failing row of the id is a part of a set, to which hosts outside the cluster may add. */
+  /** Whether the listed contact may lack elements that `find` returns. */
+  mayBeIncomplete(listed: Contact): boolean {
+    return this.#parts.mayBeGrowOnly(listed);
+  }
+
+  /** Whether a failing row of the id may be a part of a set, to which hosts outside the cluster may add. */
   hasFailingPart(id: ContactId): boolean {
     return this.unlisted(id).some(
-      ({ status, contact }) => status === 'failing' && this.#rivals.isPart(contact),
+      ({ status, contact }) =>
+        status === 'failing' && (this.#rivals.isPart(contact) || this.mayBeIncomplete(contact.contact)),
     );
   }
 
@@ -211,8 +231,16 @@ export class Registry implements RowListener {
    * record is stored and published. @throws as `node.register` and `Records.apply`; DisgoverError
    * `ERR_BAD_TTL`, `ERR_BAD_CHECK`, `ERR_REVISION_CONFLICT`, `ERR_NOT_READY`.
    */
-  put(contact: ContactInput, options: PutOptions = {}): Promise<Registered> {
-    return this.#puts.put(contact, options);
+  async put(contact: ContactInput, options: PutOptions = {}): Promise<Registered> {
+    const reading =
+      contact.id === undefined ? undefined : this.#withWholeSet(contact.id as ContactId, options);
+    const registered = await this.#puts.put(contact, reading ? await reading : options);
+    if (options.standby || options.isDeclared || !this.mayBeIncomplete(registered.contact)) return registered;
+    const record = this.record(registered.contact.id);
+    const set = record && this.#parts.isShared(record) && (await this.#readSet(record.contact.id));
+    return set
+      ? { ...registered, contact: this.#deps.rows.host.arbitrate(set, registered.contact) }
+      : registered;
   }
 
   /**
@@ -237,9 +265,10 @@ export class Registry implements RowListener {
   removeCheck(id: ContactId, checkId: string, options: WriteOptions = {}): Promise<boolean> {
     return this.#order.run(id, async () => {
       const record = this.#preconditions.check(id, options);
-      if (record === undefined || stateOf(record, checkId) === undefined) return false;
-      const others = checksWithout(record, [checkId]);
-      await this.#records.apply(id, { type: 'checks', checks: [], others });
+      const client = record && clientsOf(record).findLast((one) => stateOf(one, checkId));
+      if (client === undefined) return false;
+      const others = checksWithout(client, [checkId]);
+      await this.#records.apply(id, { type: 'checks', checks: [], others, to: [client] });
       return true;
     });
   }
@@ -248,11 +277,14 @@ export class Registry implements RowListener {
   renew(id: ContactId, options: WriteOptions = {}): Promise<Lease | undefined> {
     return this.#order.run(id, async () => {
       const before = this.#preconditions.check(id, options);
+      const to = before ? addressedBy(before, options.handle) : [];
+      const client = to.findLast(leaseOf);
       // A record from a backup may lack the client's last put, which the client then has to repeat.
-      if (!before || (options.handle !== undefined && readHandle(options.handle).stamp > before.stamp))
+      if (!client || (options.handle !== undefined && readHandle(options.handle).stamp > client.stamp))
         return undefined;
-      const record = await this.#records.apply(id, { type: 'renew' });
-      return record && leaseOf(record);
+      const record = await this.#records.apply(id, { type: 'renew', to });
+      const renewed = record && clientsOf(record).find(({ handle }) => handle === client.handle);
+      return renewed && leaseOf(renewed);
     });
   }
 
@@ -262,7 +294,10 @@ export class Registry implements RowListener {
    */
   report(id: ContactId, given: Report, options: ReportOptions = {}): Promise<boolean> {
     return this.#order.run(id, async () => {
-      const record = this.#preconditions.check(id, options);
+      const whole = this.#preconditions.check(id, options);
+      const clients =
+        whole && (options.handle === undefined ? clientsOf(whole) : addressedBy(whole, options.handle));
+      const record = clients?.findLast((client) => stateOf(client, given.check)) ?? clients?.[0];
       const named = record && stateOf(record, given.check);
       const hasNoEffect =
         named === undefined || (named.check.ttl === undefined && given.status !== 'critical');
@@ -270,7 +305,7 @@ export class Registry implements RowListener {
       const report = isRenumbered ? { ...given, check: undefined } : given;
       const state = record && stateOf(record, report.check);
       if (state === undefined || (options.needsTtl && state.check.ttl === undefined)) return false;
-      await this.#records.apply(id, { type: 'report', report });
+      await this.#records.apply(id, { type: 'report', report, to: record && [record] });
       if (report.status !== 'critical' || !this.#records.isUnsaved(id)) return true;
       throw new DisgoverError(
         'OUTCOME_UNKNOWN',
@@ -307,7 +342,9 @@ export class Registry implements RowListener {
    * Deletes at any agent. False if there is none.
    * @throws DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`.
    */
-  delete(id: ContactId, options: WriteOptions = {}): Promise<boolean> {
+  async delete(id: ContactId, given: WriteOptions = {}): Promise<boolean> {
+    const reading = this.#withWholeSet(id, given);
+    const options = reading ? await reading : given;
     return options.handle === undefined ? this.#deletes.delete(id, options) : this.release(id, options);
   }
 
@@ -346,11 +383,31 @@ export class Registry implements RowListener {
     return this.#records.close();
   }
 
+  /** A condition may name a set as the client has found it. Returns nothing if the write need not wait for a read. */
+  #withWholeSet<Options extends WriteOptions>(id: ContactId, options: Options): Promise<Options> | undefined {
+    const known = options.expect && this.#rivals.current(id, this.record(id));
+    if (known === undefined || !this.mayBeIncomplete(known.contact)) return undefined;
+    const { host } = this.#deps.rows;
+    return this.#readSet(id, this.#rivals.isPart(known)).then((set) => ({
+      ...options,
+      expect: (current?: Contact) =>
+        options.expect?.(current, current && set && host.arbitrate(set, current)),
+    }));
+  }
+
+  /** A write succeeds even if the holders do not respond. */
+  #readSet(id: ContactId, fresh = false): Promise<Contact | undefined> {
+    return this.find(id, { fresh, timeoutMs: HOST_MS }).catch(() => undefined);
+  }
+
   /** Resolves to false if this agent has no record of the id. */
   #change(id: ContactId, event: RecordEvent, options: WriteOptions): Promise<boolean> {
     return this.#order.run(id, async () => {
-      if (this.#preconditions.check(id, options) === undefined) return false;
-      await this.#records.apply(id, event);
+      const record = this.#preconditions.check(id, options);
+      if (record === undefined) return false;
+      // Maintenance is a decision about the name, whoever asks for it.
+      const to = event.type === 'maintenance' ? undefined : addressedBy(record, options.handle);
+      await this.#records.apply(id, { ...event, to });
       return true;
     });
   }

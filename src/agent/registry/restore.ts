@@ -11,6 +11,7 @@ import { defined } from '../defined.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
 import { consulId, hasConsulId } from './consul-id.js';
 import { digestOf, filledFields, type Given, nextVersion, versionAfter } from './contact-versions.js';
+import type { Parts } from './parts.js';
 import { awaitsProbe, type RegistrationRecord, type Terms } from './record.js';
 import type { Records } from './records.js';
 import { isLiving, type Rivals } from './rivals.js';
@@ -28,6 +29,7 @@ export interface RestoreDeps {
   readonly rows: Pick<AgentRows, 'own' | 'rules'>;
   readonly records: Records;
   readonly rivals: Rivals;
+  readonly parts: Parts;
   readonly stamps: Stamps;
   readonly store: Store;
   readonly log: Logger;
@@ -103,6 +105,8 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
     const withdrawal = versionAfter(host, record, stored.contact);
     await records.restore({ ...record, contact: versionAfter(host, record, withdrawal.contact) }, true);
   }
+  // The reconciler decides whether a failing part of a set is withdrawn.
+  if (records.get(contact.id) && !stored.isStandby && deps.parts.mayBeGrowOnly(stored.contact)) return;
   // Holders outside the cluster may still have the contact. A standby must not sign a withdrawal, which would
   // end its primary.
   if (host.versions.own(contact.id) === undefined && !(isSigned && stored.isStandby))

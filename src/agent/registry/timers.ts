@@ -4,6 +4,7 @@ import { type Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { ContactId, Runtime } from '../../index.js';
 import { type Check, isSameProbe } from './check.js';
 import type { CheckState } from './check-state.js';
+import type { PartTransition } from './clients.js';
 import type { Outages } from './outages.js';
 import type { Prober, Probing } from './probes/prober.js';
 import type { TimerEvent, Transition } from './record.js';
@@ -19,6 +20,11 @@ export interface TimersDeps {
 /** Keeps timers from firing again and again while the disk fails. */
 const MIN_EXCUSED_MS = 1_000;
 
+interface LeaseTimer {
+  readonly expiresAt: number;
+  readonly alarm: Alarm;
+}
+
 interface CheckTimer {
   /** A put may replace it with one that has the same probe. */
   check: Check;
@@ -31,7 +37,7 @@ export class Timers {
   readonly #deps: TimersDeps;
   readonly #alarms: Alarms;
   // Both bounded by the records.
-  readonly #leases = new Map<ContactId, Alarm>();
+  readonly #leases = new Map<ContactId, readonly (LeaseTimer | undefined)[]>();
   readonly #checks = new Map<ContactId, readonly (CheckTimer | undefined)[]>();
 
   constructor(deps: TimersDeps) {
@@ -39,9 +45,10 @@ export class Timers {
     this.#alarms = new Alarms(deps.runtime);
   }
 
-  apply(id: ContactId, next: Transition): void {
-    this.#setLease(id, next);
-    this.#setChecks(id, next);
+  apply(id: ContactId, next: PartTransition): void {
+    const clients = next.ofClients ?? [next];
+    this.#setLeases(id, clients);
+    this.#setChecks(id, clients);
   }
 
   stop(): void {
@@ -49,29 +56,38 @@ export class Timers {
     this.#deps.outages.stop();
   }
 
-  #setLease(id: ContactId, { record, leaseMs }: Transition): void {
-    const expiresAt = record?.expiresAt;
-    if (expiresAt !== undefined && leaseMs === undefined) return;
-    this.#leases.get(id)?.cancel();
-    if (expiresAt === undefined) return void this.#leases.delete(id);
-    const ring = () => this.#deps.onEvent(id, () => ({ type: 'lease end', expiresAt }));
-    this.#leases.set(id, this.#afterUptime(leaseMs as number, ring));
+  #setLeases(id: ContactId, clients: readonly Transition[]): void {
+    const before = this.#leases.get(id);
+    const timers = clients.map(({ record, leaseMs }) => {
+      const expiresAt = record?.expiresAt;
+      if (expiresAt === undefined) return undefined;
+      if (leaseMs === undefined) return before?.find((timer) => timer?.expiresAt === expiresAt);
+      const ring = () => this.#deps.onEvent(id, () => ({ type: 'lease end', expiresAt }));
+      return { expiresAt, alarm: this.#afterUptime(leaseMs, ring) };
+    });
+    for (const timer of before ?? []) if (!timers.includes(timer)) timer?.alarm.cancel();
+    if (timers.some(Boolean)) this.#leases.set(id, timers);
+    else this.#leases.delete(id);
   }
 
-  #setChecks(id: ContactId, { record, checkMs }: Transition): void {
+  #setChecks(id: ContactId, clients: readonly Transition[]): void {
     const before = this.#checks.get(id);
-    const timers = record?.checks?.map((state, index) => {
+    const checks = clients.flatMap(
+      ({ record, checkMs }) => record?.checks?.map((state, index) => ({ state, ms: checkMs?.[index] })) ?? [],
+    );
+    // Two clients may have the same probe, and each needs its own timer.
+    const isFree = (timer: CheckTimer) => checks.every(({ state }) => state.check !== timer.check);
+    const timers = checks.map(({ state, ms }) => {
       const { check } = state;
-      const ms = checkMs?.[index];
       if (ms !== undefined) return this.#after(ms, id, state);
-      const kept = before?.find(
-        (timer) => timer && (timer.check === check || isSameProbe(timer.check, check)),
-      );
+      const kept =
+        before?.find((timer) => timer?.check === check) ??
+        before?.find((timer) => timer && isSameProbe(timer.check, check) && isFree(timer));
       if (kept) kept.check = check;
       return kept;
     });
-    for (const timer of before ?? []) if (timer && !timers?.includes(timer)) cancel(timer);
-    if (timers === undefined) this.#checks.delete(id);
+    for (const timer of before ?? []) if (timer && !timers.includes(timer)) cancel(timer);
+    if (timers.length === 0) this.#checks.delete(id);
     else this.#checks.set(id, timers);
   }
 

@@ -177,7 +177,9 @@ export class FileStore implements Store {
   }
 }
 
-function columnsOf({ contact, ttl, expiresAt, ...state }: RegistrationRecord): SavedRegistration {
+function columnsOf({ contact, ttl, expiresAt, ...fields }: RegistrationRecord): SavedRegistration {
+  const clients = fields.clients?.map((client) => ({ ...client, contact: client.contact.contact }));
+  const state = clients ? { ...fields, clients } : fields;
   return [contact.id, jsonOf(contact), ttl ?? null, expiresAt ?? null, null, JSON.stringify(state)];
 }
 
@@ -187,6 +189,9 @@ function recordOf([id, contact, ttl, expiresAt, check, state]: SavedRegistration
   const record = state === null ? {} : JSON.parse(state);
   record.contact = state === null ? JSON.parse(contact) : contactOfJson(id, contact);
   if (state !== null) record.filled = shared(record.filled ?? []);
+  // After a downgrade, an earlier release may have changed the maintenance of the outer record.
+  for (const client of record.clients ?? [])
+    Object.assign(client, { contact: EncodedContact.from(client.contact), maintenance: record.maintenance });
   if (ttl !== null) record.ttl = ttl;
   if (expiresAt !== null) record.expiresAt = expiresAt;
   if (check !== null) record.check = JSON.parse(check);

@@ -120,15 +120,17 @@ describe('a set without leases in a cluster', () => {
   );
 
   it(
-    "gives an agent's whole part the ttl of the latest put",
+    "takes the ETag of the whole set as a write's condition",
     setStory(async ({ a, b, sleep }) => {
-      await add(a, ['first'], { ttl: 5 });
-      await add(a, ['second']);
-      await sleep(10_000);
-      expect(await read(b)).to.have.members(['first', 'second']);
-      await add(a, ['third'], { ttl: 5 });
-      await sleep(10_000);
-      expect(await read(b)).to.equal(NOT_FOUND);
+      await add(a, ['a']);
+      await add(b, ['b']);
+      await remove(b, 'pool');
+      await sleep(2_000);
+      const found = await a.ask('GET', `${PATH}?fresh=true`);
+      const write = () =>
+        put(a, 'pool', { data: { workers: ['c'] } }, { 'if-match': found.headers.get('etag') ?? '' });
+      expect(outcome(await write())).to.equal(200);
+      expect(outcome(await write())).to.equal('412 ERR_REVISION_CONFLICT');
     }),
   );
 

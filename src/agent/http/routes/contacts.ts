@@ -193,8 +193,13 @@ export const contactRoutes: readonly Route[] = [
       200: currentContact,
       304: { description: 'The contact still has the version in `If-None-Match`.' },
     },
-    run: (call, { cluster }) =>
-      contactAnswer(call, cluster, cluster.get(bytesOfContactId(call.id)), call.query.health),
+    run: (call, { cluster, registry }) => {
+      const listed = cluster.get(bytesOfContactId(call.id));
+      const answer = (found: Contact | undefined) => contactAnswer(call, cluster, found, call.query.health);
+      return listed && registry.mayBeIncomplete(listed)
+        ? registry.find(call.id, { signal: call.signal }).then(answer)
+        : answer(listed);
+    },
   }),
   ...alsoForNames(changes),
 ];

@@ -26,8 +26,10 @@ const answers = ok('The contact.', contact);
 
 function found(call: Call<Query>, deps: AgentDeps): Reply | Promise<Reply> {
   const known = call.query.fresh ? undefined : deps.cluster.get(bytesOfContactId(call.id));
-  const isUnlisted = known === undefined && (call.query.fresh || !isAnsweredByHealth(call, deps));
-  return isUnlisted ? foundOutside(call, deps) : contactAnswer(call, deps.cluster, known, call.query.health);
+  const needsFind = known
+    ? deps.registry.mayBeIncomplete(known)
+    : call.query.fresh || !isAnsweredByHealth(call, deps);
+  return needsFind ? foundOutside(call, deps) : contactAnswer(call, deps.cluster, known, call.query.health);
 }
 
 /** A failing registration settles a find without a lookup. A failing part of a set says nothing about the other parts. */

@@ -4,6 +4,7 @@ import { DisgoverError, quote, shown } from '../../../base/errors.js';
 import { unknownName } from '../../../base/option-names.js';
 import { kindOf, PROBED_KINDS, STATUSES, targetOf } from '../../registry/check.js';
 import type { CheckState, Report } from '../../registry/check-state.js';
+import { checksOf } from '../../registry/record.js';
 import { json, reply } from '../answer.js';
 import type { Call } from '../call.js';
 import { text as textParameter } from '../query.js';
@@ -61,7 +62,7 @@ const ofEntities: readonly Route[] = [
     run: (call, { registry }) => {
       const record = registry.record(call.id);
       if (record === undefined) throw notHere(call, 'registration');
-      return json({ checks: record.checks?.map(shownCheck) ?? [] });
+      return json({ checks: checksOf(record)?.map(shownCheck) ?? [] });
     },
   }),
   route('POST', '/v1/contacts/:id/report', {

@@ -1,0 +1,210 @@
+// Builds this agent's part of a set from the contacts of its clients (see clients.ts).
+
+import { descriptionOf } from '../../base/arbiter/described.js';
+import { declaredSetOf } from '../../base/arbiter/sets.js';
+import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { canonicalJsonWithout } from '../../base/wire/json.js';
+import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
+import { type Contact, DisgoverError } from '../../index.js';
+import { contributorsOf, type Sharing } from './clients.js';
+import { type Given, nextVersion, versionAfter } from './contact-versions.js';
+import type { Handle } from './handle.js';
+import { clientsOf, type RegistrationRecord, type Terms } from './record.js';
+import type { Rivals } from './rivals.js';
+
+/** A part has no more elements than this. */
+const MAX_CLIENTS = 256;
+
+type Version = Pick<Terms, 'contact' | 'filled'>;
+
+export class Parts {
+  readonly #rows: AgentRows;
+  readonly #rivals: Rivals;
+
+  constructor(rows: AgentRows, rivals: Rivals) {
+    this.#rows = rows;
+    this.#rivals = rivals;
+  }
+
+  /** True for all contacts of a custom arbiter that does not declare its sets. */
+  mayBeSet(contact: Given): boolean {
+    const arbiter = this.#rows.rules.ruleOf(contact.id);
+    return declaredSetOf(arbiter, contact) ?? descriptionOf(arbiter) === undefined;
+  }
+
+  /** Whether the contact may be a set without leases, whose holders have elements that no host has any more. */
+  mayBeGrowOnly(contact: Contact): boolean {
+    return this.mayBeSet(contact) && !this.#rows.host.isPart(contact);
+  }
+
+  /** Whether a further client adds to the record, instead of replacing it. */
+  isShared(record: RegistrationRecord): boolean {
+    if (record.clients !== undefined) return true;
+    return (
+      isShareable(record) && this.mayBeSet(record.contact.contact) && this.#rivals.isPart(record.contact)
+    );
+  }
+
+  /** Whether the arbiter would merge a put with the other contact. */
+  addsTo(other: EncodedContact, given: Given): boolean {
+    return this.mayBeSet(given) && this.#rivals.areParts(other, nextVersion(this.#rows.host, given));
+  }
+
+  /**
+   * The place of a put among the record's clients, or `undefined` if it simply replaces the record.
+   * @throws DisgoverError `ERR_SET_FULL`.
+   */
+  sharingOf(
+    record: RegistrationRecord,
+    given: Given,
+    put: Pick<Terms, 'digest' | 'ttl'>,
+    held: Handle | undefined,
+  ): Sharing | undefined {
+    if (!this.isShared(record) && !(isShareable(record) && this.addsTo(record.contact, given)))
+      return undefined;
+    const clients = clientsOf(record);
+    const own = held
+      ? clients.find(({ handle }) => handle === held.handle)
+      : this.#anonymousClientOf(clients, given, put);
+    const others = clients.filter((client) => client !== own);
+    if (others.length === 0 && !(record.clients && this.mayBeSet(given))) return undefined;
+    return { own, others: others.length < MAX_CLIENTS ? others : this.#withOneFewer(others) };
+  }
+
+  /**
+   * The client that a put without a handle continues. With leases, all such puts count as one client, which can thus remove
+   * elements. Without leases, a put continues one that it repeats, or whose elements and `ttl` it has.
+   */
+  #anonymousClientOf(
+    clients: readonly RegistrationRecord[],
+    given: Given,
+    { digest, ttl }: Pick<Terms, 'digest' | 'ttl'>,
+  ) {
+    const { host } = this.#rows;
+    const anonymous = clients.filter(({ hasOwnHandle }) => !hasOwnHandle);
+    const repeated = anonymous.find((client) => client.digest === digest);
+    if (repeated !== undefined) return repeated;
+    const next = nextVersion(host, given);
+    if ([next, ...clients.map(({ contact }) => contact)].some(({ contact }) => host.isPart(contact)))
+      return anonymous[0];
+    return anonymous.findLast(
+      (client) => client.ttl === ttl && this.#rivals.decide(client.contact, next).equals(next),
+    );
+  }
+
+  /** Permanent puts never end by themselves, so the two oldest become one. */
+  #withOneFewer(clients: readonly RegistrationRecord[]): readonly RegistrationRecord[] {
+    const [first, second] = clients.filter(({ ttl, hasOwnHandle }) => ttl === undefined && !hasOwnHandle);
+    if (first === undefined || second === undefined)
+      throw new DisgoverError(
+        'SET_FULL',
+        `this agent has ${MAX_CLIENTS} clients of the set: register at another agent`,
+      );
+    const joined = { ...second, contact: this.#rivals.decide(first.contact, second.contact) };
+    return [joined, ...clients.filter((client) => client !== first && client !== second)];
+  }
+
+  /** The part of a set with leases after a put. @throws DisgoverError `ERR_SET_FULL`; as `node.register`. */
+  withOthers(put: Version, others: readonly Version[]): EncodedContact {
+    if (others.length === 0) return put.contact;
+    const rest = this.#merge(others);
+    const contact = this.#rivals.decide(rest, put.contact);
+    const { countDropped } = this.#rows.rules.ruleOf(contact.id) as ArbiterFunction;
+    // A merge of a custom arbiter that is too large counts as a fault, after which the incumbent stays.
+    const isLost = countDropped
+      ? [rest, put.contact].some((one) => countDropped(contact.contact, one.contact) > 0)
+      : contact.equals(rest) && !this.#rivals.decide(put.contact, rest).equals(rest);
+    if (contact.isLarge || isLost)
+      throw new DisgoverError(
+        'SET_FULL',
+        "this agent's other clients leave no room in its part: register at another agent",
+      );
+    return this.#nextOf({ contact, filled: put.filled }, contact);
+  }
+
+  /** Updates the part after a client has come, gone, failed or recovered. Without leases, it loses no element. */
+  updated(before: RegistrationRecord | undefined, record: RegistrationRecord): RegistrationRecord {
+    const contributors = contributorsOf(record);
+    // A put has built its part from all clients.
+    const former = before?.contact === record.contact ? contributorsOf(before) : clientsOf(record);
+    const isSame =
+      former.length === contributors.length &&
+      former.every((one) => contributors.some(({ contact }) => contact === one.contact));
+    if (isSame) return record;
+    const next = this.#partOf(contributors, record);
+    const isLeased = [record.contact, next].some(({ contact }) => this.#rows.host.isPart(contact));
+    const contact = isLeased ? next : this.#rivals.decide(record.contact, next);
+    return contact.isLarge || hasSameContent(record, contact) ? record : { ...record, contact };
+  }
+
+  /**
+   * If the part of a set without leases has no room for a put, returns it without the elements of former clients. The
+   * holders keep those, as they keep the elements of former hosts. `foundSet` must show that they have them.
+   */
+  trimmedFor(given: Given, record: RegistrationRecord, foundSet: Contact): EncodedContact | undefined {
+    const { host, members } = this.#rows;
+    if (record.clients === undefined || members.living < 2) return undefined;
+    const [next, set] = [nextVersion(host, given), EncodedContact.from(foundSet)];
+    const isFull = (part: EncodedContact) => this.#rivals.decide(part, next).isLarge;
+    if (
+      !isFull(record.contact) ||
+      !hasSameContent({ ...record, contact: set }, this.#rivals.decide(set, record.contact))
+    )
+      return undefined;
+    const trimmed = this.#partOf(record.clients, record);
+    return isFull(trimmed) ? undefined : trimmed;
+  }
+
+  /** Whether `found` is a merge with elements that the record lacks. */
+  lacksElementsOf(record: RegistrationRecord, found: Contact): boolean {
+    const set = EncodedContact.from(found);
+    const merged = this.#rivals.decide(set, versionAfter(this.#rows.host, record, found));
+    if (hasSameContent(record, merged)) return false;
+    // An arbiter that returns `found` may also just prefer it.
+    return (
+      !merged.equals(set) ||
+      this.#rivals.areParts(record.contact, set) ||
+      hasAllOf(found.data, record.contact.contact.data)
+    );
+  }
+
+  #partOf(clients: readonly Version[], part: Version): EncodedContact {
+    const contact = this.#merge(clients);
+    try {
+      return this.#nextOf({ contact, filled: part.filled }, part.contact);
+    } catch {
+      // A lease must end even if the arbiter refuses to make another version.
+      return contact;
+    }
+  }
+
+  #merge(clients: readonly Version[]): EncodedContact {
+    return clients.map(({ contact }) => contact).reduce((a, b) => this.#rivals.decide(a, b));
+  }
+
+  /** `previous` counts at a start, when the node may know only an earlier version, or none. */
+  #nextOf(version: Version, previous: EncodedContact): EncodedContact {
+    const { host } = this.#rows;
+    const latest = host.versions.latest(previous.id) ?? previous.contact;
+    return versionAfter(host, version, host.arbitrate(latest, previous.contact));
+  }
+}
+
+/** A standby, a declared service and a service of Consul's API each have one writer. */
+export function isShareable({ isStandby, isDeclared, isOfConsul }: Partial<Terms>): boolean {
+  return !isStandby && !isDeclared && !isOfConsul;
+}
+
+/** Whether `whole` has all fields and elements of `part`, in any order. */
+function hasAllOf(whole: unknown, part: unknown): boolean {
+  if (typeof part !== 'object' || part === null) return whole === part;
+  if (Array.isArray(part))
+    return Array.isArray(whole) && part.every((one) => whole.some((other) => hasAllOf(other, one)));
+  return Object.entries(part).every(([key, value]) => hasAllOf(Object(whole)[key], value));
+}
+
+function hasSameContent({ contact, filled }: Version, other: EncodedContact): boolean {
+  const ignored = ['transport', ...filled];
+  return canonicalJsonWithout(ignored, contact.contact) === canonicalJsonWithout(ignored, other.contact);
+}
