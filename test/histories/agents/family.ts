@@ -39,6 +39,7 @@ async function settle(scene: AgentScene): Promise<void> {
     if (Math.abs(end - scene.now) < 5_000) await world.runtime.sleep(end + 5_001 - scene.now);
   scene.note(undefined, 'must agree');
   scene.deploys.checkSettled();
+  scene.workers.checkSettled();
   await checkSettled(scene);
   scene.outsiders.clear();
 }
@@ -53,6 +54,8 @@ const actions: Record<Kind, Action> = {
   deploy: (scene, choose, value) => scene.deploys.deploy(choose, value),
   latePuts: (scene) => scene.deploys.deliverLate(),
   retire: (scene) => scene.deploys.retire(),
+  workers: (scene, choose, value) => scene.workers.start(choose, value),
+  workerFault: (scene, choose) => scene.workers.disturb(choose),
   settle,
 };
 

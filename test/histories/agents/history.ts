@@ -53,6 +53,8 @@ const controlWeights = {
   newEpoch: 1,
   wait: 3,
 };
+/** The further steps of a history whose arbiter merges. */
+const setWeights = { workers: 10, workerFault: 10 };
 const waits = [0, 0, 5, 50, 300, 300, 1_000, 1_000, 4_000, 12_000];
 
 export const names = ['db', 'api', 'job'];
@@ -67,7 +69,7 @@ export const arbiters = [
   'nested set',
 ] as const;
 
-export type Kind = keyof typeof weights | keyof typeof plainWeights | keyof typeof controlWeights;
+export type Kind = keyof (typeof weights & typeof plainWeights & typeof controlWeights & typeof setWeights);
 
 export interface AgentHistory extends History<Kind> {
   readonly arbiter: (typeof arbiters)[number];
@@ -91,10 +93,15 @@ export interface Control {
 
 export function historyOf(seed: number, length = 40, hasControl = false): AgentHistory {
   const choose = chooser(seed);
-  const kinds = weighted<Kind>({ ...weights, ...(hasControl ? controlWeights : plainWeights) });
+  const arbiter = arbiters[seed % arbiters.length] as AgentHistory['arbiter'];
+  const kinds = weighted<Kind>({
+    ...weights,
+    ...(hasControl ? controlWeights : plainWeights),
+    ...(arbiter.includes('set') && setWeights),
+  });
   return {
     seed,
-    arbiter: arbiters[seed % arbiters.length] as AgentHistory['arbiter'],
+    arbiter,
     members: choose([5, 6, 7]),
     programs: choose([0, 1, 2]),
     k: choose([3, 20]),

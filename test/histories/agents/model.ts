@@ -39,6 +39,8 @@ export interface Entry extends Write {
 }
 
 export interface Facts {
+  /** Whether the key is a part of a set without leases, where each put at an agent has a lifetime of its own. */
+  isGrowing(key: string): boolean;
   now(): number;
   /** Whether the clocks and the arbiter let the later of two puts win. */
   laterWins(): boolean;
@@ -99,6 +101,7 @@ export class Model {
       beats: new Set(),
     };
     for (const other of this.#of(key)) {
+      if (kind === 'record' && other.value !== value && this.#facts.isGrowing(key)) continue;
       const isSeen = other.seenAt.has(slot);
       if (other.slot === slot && kind !== 'server') this.#end(other, slot, isSure);
       else if (kind === 'standby' || other.kind === 'standby') continue;

@@ -13,6 +13,7 @@ import { ControlPlane } from './control/plane.js';
 import { Deploys } from './deploys.js';
 import { type AgentHistory, arbiters as arbiterNames } from './history.js';
 import { type Entry, Model } from './model.js';
+import { Workers } from './workers.js';
 
 export interface Data {
   /** The value of the model. */
@@ -85,6 +86,7 @@ export class AgentScene extends Scene<AgentHistory, Machine> {
   readonly control: ControlPlane | undefined;
   readonly clocks = new Clocks();
   readonly deploys = new Deploys(this);
+  readonly workers = new Workers(this);
   readonly sent: Sent[] = [];
   readonly backups = new Map<Machine, { readonly image: Image; readonly entries: readonly Entry[] }>();
   /** Functions that end the current partitions and pauses. */
@@ -110,6 +112,7 @@ export class AgentScene extends Scene<AgentHistory, Machine> {
     const path = this.isNested ? 'pool.members' : 'members';
     this.world = new AgentMachines(() => ({ k: history.k, ...arbiters[history.arbiter](path) }), this.group);
     this.model = new Model({
+      isGrowing: (key) => this.isGrowing && key.includes('@'),
       now: () => this.now,
       laterWins: () => this.clocks.wereRight && history.arbiter !== 'priority',
       hasBadDisk: (slot) => this.world.machines.some((one) => one.slot === slot && one.disk.fault),

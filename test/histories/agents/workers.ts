@@ -1,0 +1,129 @@
+// Workers that add themselves to one set, several through each agent. Each acts as `AgentClient.register` does: it fetches
+// a handle, puts, renews, and puts again after a 404. A worker can release its registration, crash, or fail its check.
+//
+// No worker is ever refused because of another, and all members list each healthy one. With leases they list no other.
+// Without leases, an agent's part is listed for as long as one of its workers is healthy.
+
+import assert from 'node:assert/strict';
+import { idOf } from '../../../src/index.js';
+import type { Machine } from '../../support/agent-machines.js';
+import { type Choose, oneIn } from '../../support/choose.js';
+import { type AgentScene, membersOf } from './scene.js';
+
+const NAME = 'pool';
+const HANDLE = 'x-disgover-handle';
+const RENEWAL_MS = 3_000;
+const TIMEOUT_MS = 10_000;
+
+interface Worker {
+  readonly member: string;
+  readonly agent: Machine;
+  readonly ttl: number;
+  /** What its check connects to. */
+  readonly target: string | undefined;
+  handle?: string | undefined;
+  isRunning: boolean;
+}
+
+export class Workers {
+  readonly #scene: AgentScene;
+  readonly #workers: Worker[] = [];
+
+  constructor(scene: AgentScene) {
+    this.#scene = scene;
+  }
+
+  /** One or two workers start at an agent. Their puts arrive in the opposite order of their handles. */
+  async start(choose: Choose, value: number): Promise<void> {
+    const agent = choose(this.#scene.agents.slice(0, 2));
+    if (agent === undefined) return;
+    const workers = choose([[3], [3, 4]]).map(
+      (host): Worker => ({
+        member: `${agent.slot}:${value}.${host}`,
+        agent,
+        ttl: choose([9, 20]),
+        target: oneIn(choose, 2) ? `127.0.0.${host}:${value}` : undefined,
+        isRunning: true,
+      }),
+    );
+    for (const worker of workers) worker.handle = (await this.#send(worker, 'GET', '/handle'))?.json.handle;
+    for (const worker of workers.reverse()) {
+      this.#workers.push(worker);
+      await this.#put(worker);
+      void this.#scene.guarded(() => this.#keep(worker));
+    }
+  }
+
+  async disturb(choose: Choose): Promise<void> {
+    const worker = choose(this.#workers.filter(({ isRunning }) => isRunning));
+    if (worker === undefined) return;
+    const { member, agent, target } = worker;
+    const { failing } = this.#scene.world;
+    if (target !== undefined && oneIn(choose, 2)) {
+      if (!failing.delete(target)) failing.add(target);
+      return this.#scene.note(agent, `worker ${member} ${failing.has(target) ? 'fails' : 'recovers'}`);
+    }
+    worker.isRunning = false;
+    if (oneIn(choose, 2)) await this.#send(worker, 'DELETE', '');
+    else this.#scene.note(agent, `worker ${member} crashes`);
+  }
+
+  /** What holds some time after the last fault. */
+  checkSettled(): void {
+    const { running, model, world, isGrowing } = this.#scene;
+    const healthy = this.#workers.filter(
+      ({ isRunning, agent, target = '' }) =>
+        isRunning &&
+        running.includes(agent) &&
+        !model.agentMaintenance.has(agent.slot) &&
+        !world.failing.has(target),
+    );
+    for (const worker of this.#workers) {
+      const { member, agent } = worker;
+      const isHealthy = healthy.includes(worker);
+      const mayRemain = isGrowing && !isHealthy && healthy.some((other) => other.agent === agent);
+      if (mayRemain || model.agentMaintenance.get(agent.slot) === 'unsure') continue;
+      for (const { slot, cluster } of running) {
+        const isListed = membersOf(cluster.get(idOf(NAME))).includes(member);
+        assert(isListed === isHealthy, `${slot} ${isListed ? 'lists' : 'lacks'} worker ${member}`);
+      }
+    }
+  }
+
+  async #keep(worker: Worker): Promise<void> {
+    // The virtual time of a history is bounded.
+    while (worker.isRunning) {
+      await this.#scene.sleep(RENEWAL_MS);
+      const answer = worker.isRunning ? await this.#send(worker, 'POST', '/renew') : undefined;
+      if (answer?.status === 404 || answer?.status === 409) await this.#put(worker);
+    }
+  }
+
+  async #put(worker: Worker): Promise<void> {
+    const { member, ttl, target } = worker;
+    const set = { members: [member] };
+    const data = this.#scene.isNested ? { pool: set } : set;
+    const answer = await this.#send(worker, 'PUT', '', {
+      data,
+      ttl,
+      check: target && { tcp: target, interval: 2 },
+    });
+    worker.handle = answer?.headers.get(HANDLE) ?? worker.handle;
+  }
+
+  async #send({ agent, handle, member }: Worker, method: string, path: string, body?: object) {
+    const scene = this.#scene;
+    if (!agent.isUp || agent.isPaused) return undefined;
+    const asking = agent.ask(method, `/v1/names/${NAME}${path}`, body, handle ? { [HANDLE]: handle } : {});
+    const answer = await Promise.race([asking, scene.sleep(TIMEOUT_MS)]);
+    if (!answer) return undefined;
+    const { status, json } = answer;
+    if (path !== '/renew' || status !== 200)
+      scene.note(agent, `worker ${member}: ${method} ${path} → ${status} ${json?.code ?? ''}`);
+    // Only a put shows an agent that a single contact of an undeclared arbiter is a set.
+    const isKnownSet = method === 'PUT' || scene.history.arbiter !== 'nested set';
+    const isRefused = isKnownSet && [409, 412, 500].includes(status);
+    assert(!isRefused, `worker ${member} is told: ${json?.message}`);
+    return answer;
+  }
+}
