@@ -33,8 +33,6 @@ export interface GSetOptions extends UnionOptions {
 
 /** As with the defaults of `union`, an element may take 512 bytes, and the rest of the contact 1,024. */
 const LARGE = { maxEntries: limits.largeSetEntries, maxBytes: limits.largeSetBytes - 1_024, entryBytes: 512 };
-/** `register` adds nothing beyond this size. The margin up to `LARGE` takes the registrations that race. */
-const ADMITTED = { entries: 900, bytes: 28_672 };
 
 /**
  * A set at `path` in `data` to which several hosts add members. `union` merges the set and defines its format.
@@ -87,7 +85,7 @@ function asLargeSet(large: Arbiter, abridged: Arbiter, place: Path): Arbiter {
     abridged,
     growsIntoMargin(set, merged) {
       const { entries, bytes } = sizeOf(read(merged, place));
-      const isInMargin = entries > ADMITTED.entries || bytes > ADMITTED.bytes;
+      const isInMargin = entries > limits.admittedSetEntries || bytes > limits.admittedSetBytes;
       return isInMargin && bytes > sizeOf(read(set, place)).bytes;
     },
     ownPartOf(contact, others, own) {

@@ -17,7 +17,7 @@ export { checkUrlPath } from './base/address/url-path.js';
 export { checkClock, isClock, successor } from './base/arbiter/clock.js';
 export { described, descriptionOf } from './base/arbiter/described.js';
 export { greatest, without } from './base/arbiter/greatest.js';
-export { declaredSetOf, isSetOf, neverMerges, withSets } from './base/arbiter/sets.js';
+export { declaredSetOf, isSetOf, neverMerges } from './base/arbiter/sets.js';
 export { canonicalText, compareText } from './base/arbiter/text.js';
 export {
   advance,
@@ -26,6 +26,7 @@ export {
   type VectorClockOrder,
   vectorClock,
 } from './base/arbiter/vector-clock.js';
+export { type SetOptions, withSets } from './base/arbiter/with-sets.js';
 export type {
   AdmissionContext,
   Arbiter,

@@ -14,6 +14,8 @@ const released = JSON.parse(
 const addedLimits: Record<string, string> = {
   largeSetBytes: 'a find can return this much, and `gSet` sees only what plugins see',
   largeSetEntries: 'the same for the number of elements',
+  admittedSetBytes: 'a large set refuses newcomers at this size, which `gSet` shares with custom arbiters',
+  admittedSetEntries: 'the same for the number of elements',
 };
 const addedCollections: Record<string, string> = {};
 

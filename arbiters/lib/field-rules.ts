@@ -66,7 +66,8 @@ export function composeWithin(contactBytes: number, options: ComposeOptions<Arbi
   checkOptionNames('compose', options, ['rest', 'fields']);
   const { fields } = options;
   // The rest must fit beside the fields.
-  const rest = readInner('compose: rest', options.rest?.arbiter?.largeSet?.abridged ?? options.rest);
+  const largeSet = options.rest?.arbiter?.largeSet;
+  const rest = readInner('compose: rest', largeSet && !largeSet.custom ? largeSet.abridged : options.rest);
   checkRules(fields);
   const parts = Object.entries(fields).map(([name, rule]) => ({ name, path: parsePath(name), rule }));
   checkApart(parts);

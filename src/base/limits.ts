@@ -11,9 +11,12 @@ export const limits = Object.freeze({
   /** Reserved in a frame of contacts for the other fields. */
   envelopeBytes: 64,
   contactBytes: 3_072,
-  /** A large set: the merge of a `gSet`, which may exceed `contactBytes`, `jsonKeys` and `jsonItems`. */
+  /** A large set: a merge that may exceed `contactBytes`, `jsonKeys` and `jsonItems`. */
   largeSetBytes: 32_768,
   largeSetEntries: 1_024,
+  /** `register` adds no elements to a large set beyond these. The margin takes the registrations that race. */
+  admittedSetBytes: 28_672,
+  admittedSetEntries: 900,
   idBytes: 255,
   groupBytes: 64,
   /** The arbiter's description in HELLO. */

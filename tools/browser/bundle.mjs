@@ -45,6 +45,8 @@ const alone = { client: 'src/client/index.ts' };
 
 /** Every page with a node loads all that `Disgover` imports, and one file compresses better than several. */
 const engine = { name: 'engine', test: /src[\\/]node[\\/]disgover\.ts$/ };
+/** Only arbiters that merge need this. It would otherwise share a file with the helpers of transports. */
+const sets = { name: 'sets', test: /src[\\/]base[\\/]arbiter[\\/]with-sets\.ts$/ };
 
 /** Writes the bundles, and returns the paths of their sources. */
 async function bundle(input, groups = []) {
@@ -71,4 +73,4 @@ async function bundle(input, groups = []) {
   return output.flatMap(({ moduleIds = [] }) => moduleIds.map((id) => relative(root, id)));
 }
 
-writeNotices(directory, [...(await bundle(entries, [engine])), ...(await bundle(alone))]);
+writeNotices(directory, [...(await bundle(entries, [engine, sets])), ...(await bundle(alone))]);

@@ -8,15 +8,10 @@ export const UNDECLARED_SET_ADVICE =
 
 const tests = sharedByCopies('setTests', new WeakMap<object, (value: never) => boolean | undefined>());
 
-/**
- * Attaches a test to an `arbiter` function or to a field rule's `merge`, and returns the function. `isSet`
- * says whether a contact, or the field's value, is a set that the function merges with those of other hosts.
- * Such a contact never displaces another. Without the test, or if it returns `undefined`, a set is known only by a merge
- * that equals neither of its inputs.
- */
-export function withSets<Decision extends object, Value>(
+/** `withSets` without its options. */
+export function declareSets<Decision extends object>(
   decision: Decision,
-  isSet: (value: Value) => boolean | undefined,
+  isSet: (value: never) => boolean | undefined,
 ): Decision {
   tests.set(decision, isSet);
   return decision;
@@ -27,7 +22,7 @@ export function withSets<Decision extends object, Value>(
  * end with the response of one holder instead of three.
  */
 export function neverMerges<Decision extends object>(decision: Decision): Decision {
-  return withSets(decision, () => false);
+  return declareSets(decision, () => false);
 }
 
 /** Whether the function declares the value a set. `undefined` if it does not say, or if its test throws. */

@@ -36,7 +36,7 @@ export type ArbiterFunction<Data = unknown> = {
   mergeFields?: (earlier: Contact | undefined, latest: Contact) => Contact;
   /** Set by `gSet`. Says why one of the two would replace the other instead of merging with it, if that is so. */
   mismatchOf?: (set: Contact, part: Contact) => string | undefined;
-  /** Set by a `gSet` without bounds, whose merges may exceed the size of a host's contact. */
+  /** Set by a `gSet` without bounds, and by `largeSetAt` of `withSets`: merges may exceed the size of a host's contact. */
   largeSet?: LargeSetRules;
   /** Mistakes in the arbiter's options. A node reports them when it starts. */
   warnings?: readonly string[];
@@ -44,12 +44,26 @@ export type ArbiterFunction<Data = unknown> = {
 
 /** What a node needs to know about an arbiter whose merges may be up to `limits.largeSetBytes` long. */
 export interface LargeSetRules {
-  /** The same arbiter with bounds that keep each merge within the size of a host's contact. */
+  /** Without an incumbent, it cuts a set down to the size of a host's contact. That of a `gSet` also merges. */
   readonly abridged: Arbiter;
   /** Whether `merged` is larger than `set`, and uses the room that is kept free for concurrent registrations. */
   growsIntoMargin(set: Contact, merged: Contact): boolean;
   /** The contact without the elements of `others`, except those that `own` has too. */
   ownPartOf(contact: Contact, others: Contact, own: Contact | undefined): Contact;
+  /** Set by `withSets`. */
+  readonly custom?: CustomSetRules;
+}
+
+/** A custom arbiter need not keep to any bounds, so the node checks its sets. */
+export interface CustomSetRules {
+  readonly paths: readonly string[];
+  countOf(contact: Contact): number;
+  /** Whether `set` has all elements of `part`, with the same values. */
+  includes(set: Contact, part: Contact): boolean;
+  /** Like `includes`, but the other fields must be the same too. */
+  hasSlice(set: Contact, slice: Contact): boolean;
+  /** What is too large for the contact to be sent in slices, if anything is. */
+  excessOf(contact: Contact): string | undefined;
 }
 
 /** The second argument of `arbiterDefaults`. */

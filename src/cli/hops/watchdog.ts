@@ -2,7 +2,7 @@
 // a counter. It rises before and after each call, and so stays at an odd number while a call hangs.
 
 import { described, descriptionOf } from '../../base/arbiter/described.js';
-import { declaredSetOf, withSets } from '../../base/arbiter/sets.js';
+import { declaredSetOf, declareSets } from '../../base/arbiter/sets.js';
 
 /** Polls are counted, and not the time, so that a suspended process is not taken for an endless loop. */
 export const MAX_CALL_SECONDS = 15;
@@ -20,7 +20,7 @@ export function counted<Module extends object>(module: Module, counter: Int32Arr
     }
   };
   const wrap = (call: () => unknown) => {
-    const wrapped = withSets(new Proxy(call, { apply }), (value) => declaredSetOf(call, value));
+    const wrapped = declareSets(new Proxy(call, { apply }), (value) => declaredSetOf(call, value));
     const description = descriptionOf(call);
     return description === undefined ? wrapped : described(wrapped, description);
   };

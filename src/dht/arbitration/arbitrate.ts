@@ -3,10 +3,11 @@
 import { descriptionOf } from '../../base/arbiter/described.js';
 import { arbiterFor } from '../../base/arbiter/rules.js';
 import { declaredSetOf, isSetOf } from '../../base/arbiter/sets.js';
-import type { ArbiterFunction, ArbiterParts } from '../../base/contracts/arbiter.js';
+import type { ArbiterFunction, ArbiterParts, LargeSetRules } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/errors.js';
 import { equalBytes } from '../../base/id/bytes.js';
+import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { LargeSets } from './large-sets.js';
 
@@ -22,6 +23,9 @@ export interface ArbiterFault {
 /** A circuit breaker: after this many faults in a row, the arbiter is skipped and the incumbent wins. */
 const MAX_FAULTS_IN_A_ROW = 100;
 const PAUSE_MS = 60_000;
+
+/** A `gSet` that has run out of bytes has at least this many. */
+const FULL_G_SET_BYTES = 30_208;
 
 /** Matches the descriptions of the built-in arbiters that never merge, but return one of their arguments. */
 const NEVER_MERGES = /^(vector-clock|last-write-wins|signed)\b/;
@@ -77,6 +81,12 @@ export class Arbitration {
     const state = this.#stateFor(candidate.id);
     if (this.#now() < state.pausedUntil) return incumbent ?? candidate;
     if (incumbent !== undefined && equalBytes(incumbent.bytes, candidate.bytes)) return incumbent;
+    // A handoff brings the same slices from many holders, and each call would copy and encode the whole set.
+    const custom = state.arbiter.largeSet?.custom;
+    if (custom && incumbent && incumbent.isLarge !== candidate.isLarge) {
+      const [set, other] = incumbent.isLarge ? [incumbent, candidate] : [candidate, incumbent];
+      if (custom.hasSlice(set.contact, other.contact)) return set;
+    }
     return this.#callArbiter(state, incumbent, candidate);
   }
 
@@ -144,9 +154,16 @@ export class Arbitration {
     const { arbiter, isReadOnly } = this.#stateFor(part.id);
     try {
       if ((arbiter.countDropped?.(merged.contact, part.contact) ?? 0) > 0) return true;
-      // A custom arbiter may set no limit. Its set is then full when the merge exceeds the size of a contact.
-      if (isReadOnly || !this.mayBeSet(part)) return false;
-      return isTooLarge(encodeResult(arbiter(merged.draft(), part.draft()), part));
+      // A custom arbiter may set no limit. Its set is then full when the merge is too large to encode.
+      const custom = arbiter.largeSet?.custom;
+      if ((isReadOnly && !custom) || !this.mayBeSet(part)) return false;
+      if (merged.isLarge && custom?.includes(merged.contact, part.contact)) return false;
+      const result = encodeResult(arbiter(merged.draft(), part.draft()), part, arbiter.largeSet);
+      if (result instanceof Refusal || !custom) return isTooLarge(result);
+      // One that wraps `gSet` drops elements just before that.
+      const isAtLimit =
+        result.bytes.length >= FULL_G_SET_BYTES || custom.countOf(result.contact) >= limits.largeSetEntries;
+      return isAtLimit && !custom.includes(result.contact, part.contact);
     } catch (cause) {
       this.#onFault(faultOf(new Refusal('ARBITER_THREW', quoteThrown(cause)), merged, part, cause));
       return false;
@@ -217,7 +234,7 @@ export class Arbitration {
     const encoded =
       state.isGSet && largeSet
         ? EncodedContact.encodeValidMerge(result as Contact)
-        : encodeResult(result, candidate, largeSet !== undefined);
+        : encodeResult(result, candidate, largeSet);
     if (encoded instanceof Refusal) return this.#recordFault(state, encoded, incumbent, candidate);
     if (incumbent?.equals(encoded)) return this.#recordSuccess(state, incumbent);
     if (candidate.equals(encoded)) return this.#recordSuccess(state, candidate);
@@ -294,7 +311,7 @@ export function faultOf(
 function encodeResult(
   result: unknown,
   candidate: EncodedContact,
-  mayBeLarge = false,
+  largeSet: LargeSetRules | undefined,
 ): EncodedContact | Refusal {
   try {
     if (isThenable(result)) {
@@ -304,13 +321,15 @@ function encodeResult(
     }
     if (typeof result !== 'object' || result === null)
       return new Refusal('ARBITER_BAD_RESULT', `expected a contact, got ${typeName(result)}`);
-    const encoded = mayBeLarge ? EncodedContact.encodeMerge(result) : EncodedContact.encode(result);
+    const encoded = largeSet ? EncodedContact.encodeMerge(result) : EncodedContact.encode(result);
     if (encoded instanceof Refusal) {
-      const Kind = encoded.code === 'CONTACT_TOO_LARGE' ? ResultTooLarge : Refusal;
+      const Kind =
+        encoded.code === 'CONTACT_TOO_LARGE' || encoded.code === 'TOO_MANY_KEYS' ? ResultTooLarge : Refusal;
       return new Kind('ARBITER_BAD_RESULT', `${encoded.code}: ${encoded.detail}`);
     }
     if (encoded.id !== candidate.id) return new Refusal('ARBITER_BAD_RESULT', 'id changed');
-    return encoded;
+    const excess = encoded.isLarge && largeSet?.custom?.excessOf(result as Contact);
+    return excess ? new ResultTooLarge('ARBITER_BAD_RESULT', `CONTACT_TOO_LARGE: ${excess}`) : encoded;
   } catch (cause) {
     return new Refusal('ARBITER_BAD_RESULT', `its result cannot be read: ${quoteThrown(cause)}`);
   }

@@ -1,11 +1,12 @@
-// A large set is the merge of a `gSet` that has outgrown the limits of a contact: up to 32 KiB and 1,024 elements.
+// A large set is a merge that has outgrown the limits of a contact: up to 32 KiB and 1,024 elements. It comes from
+// `gSet`, or from a custom arbiter that has told `withSets` where its elements are.
 //
 // Problem: a contact must fit into the optional parts of a message and into a row of a cluster, and releases up to 0.7
 // refuse a frame with a larger one. But a pool of workers needs more room.
 //
 // So only the merge grows, and each host's own part stays an ordinary contact. A find asks for the whole set with
 // `readsLargeSet`. A handoff carries it in slices. All other messages carry it *abridged*: with just the elements that the
-// bounds of 0.7 would keep. That is enough for a host, which needs the set's version.
+// bounds of 0.7 would keep, or with the first ones of a custom set. That is enough for a host, which needs the set's version.
 //
 // Invariant: a large set is never a registration, and it travels only as the `exact` of a response that was asked for
 // it. An abridged set is a subset of the whole, so merging the two loses nothing.
@@ -33,7 +34,8 @@ export class LargeSets {
 
   /** Why a large contact from a peer is no set of our arbiter, if it is none. The contact must parse. */
   refusalOf(large: EncodedContact): Refusal | undefined {
-    if (!this.abridge(large).isLarge) return undefined;
+    const custom = this.rulesOf(large.id)?.custom;
+    if (custom ? !custom.excessOf(large.contact) : !this.abridge(large).isLarge) return undefined;
     return new Refusal('CONTACT_TOO_LARGE', `only a set may exceed ${limits.contactBytes} B`);
   }
 
@@ -42,10 +44,10 @@ export class LargeSets {
     return contact.isLarge ? this.abridge(contact) : contact;
   }
 
-  /** What a release up to 0.7 would keep of a merge. The merges of other arbiters are unchanged. */
+  /** The merge for a node that does not read large sets. It is unchanged if the arbiter makes none. */
   abridge(merge: EncodedContact): EncodedContact {
     const rules = this.rulesOf(merge.id);
-    if (rules === undefined) return merge;
+    if (rules === undefined || (rules.custom && !merge.isLarge)) return merge;
     if (this.#last === undefined || !equalBytes(this.#last.whole, merge.bytes)) {
       const abridged = EncodedContact.encode(rules.abridged.arbiter(undefined, merge.contact));
       this.#last = { whole: merge.bytes, abridged: abridged instanceof Refusal ? merge : abridged };

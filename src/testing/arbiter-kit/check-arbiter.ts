@@ -7,6 +7,7 @@ import { badOption, checkInteger } from '../../base/option-checks.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { checkBoolean, checkFields } from '../check.js';
 import type { Fields } from './fields.js';
+import { hostsOfLargeSets } from './large-sets.js';
 import { lawsOfOrder } from './laws.js';
 import { type ArbiterReport, reportOf } from './report.js';
 import { dropsNewKeys } from './reshaping.js';
@@ -53,6 +54,7 @@ const MAX_MS = 3_600_000;
  * - *idempotent*, *commutative*, *associative*: repetition, order and grouping make no difference.
  * - *monotone*, *newer*: a replaced contact does not come back, and the later version wins.
  * - *parts*: `arbiterParts` is also true of merged parts.
+ * - *slices*: a set that is declared with `largeSetAt` can be sent in slices. All laws are also tried at its full size.
  *
  * @throws DisgoverError `ERR_BAD_OPTION` for an invalid arbiter, or samples that could not be registered.
  */
@@ -95,11 +97,19 @@ export function checkArbiter(
   const { found, label } = searched.reduce((a, b) => (severityOf(b.found) > severityOf(a.found) ? b : a));
   const checks = searched.reduce((sum, one) => sum + one.found.checks, 0);
   return reportOf(
-    { ...found, checks, dropped },
+    { ...found, checks, dropped, untriedPaths: untriedPathsOf(subjects) },
     seed,
     strict,
     suggested,
     subjects.length > 1 ? label : undefined,
+  );
+}
+
+/** The paths of `largeSetAt` at which no sample has an element. */
+function untriedPathsOf(subjects: readonly Subject[]): string[] {
+  const paths = new Set(subjects.flatMap(({ arbiter }) => arbiter.largeSet?.custom?.paths ?? []));
+  return [...paths].filter((path) =>
+    subjects.every(({ samples }) => hostsOfLargeSets(samples, path).length === 0),
   );
 }
 

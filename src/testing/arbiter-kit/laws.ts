@@ -13,7 +13,8 @@ export type LawName =
   | 'associative'
   | 'monotone'
   | 'newer'
-  | 'parts';
+  | 'parts'
+  | 'slices';
 
 /** One call of a counterexample, `arbiter(a, b)`, and its outcome. */
 export interface Step {

@@ -2,6 +2,7 @@
 
 import { UNDECLARED_SET_ADVICE } from '../../base/arbiter/sets.js';
 import type { Contact } from '../../base/contracts/contact.js';
+import { limits } from '../../base/limits.js';
 import type { Fields } from './fields.js';
 import type { LawName, Step } from './laws.js';
 import { brokenOf, type Finding, type Found } from './search.js';
@@ -44,11 +45,12 @@ export interface ArbiterCall {
   readonly remark?: string;
 }
 
+const SHOWN_END = 160;
 const NAMES = ['a', 'b', 'c'] as const;
 
 /** `suggested` is a path with which the option `writeOnce` would make the arbiter pass. `label` names the id. */
 export function reportOf(
-  found: Found & { readonly dropped?: DroppedUpdate | undefined },
+  found: Found & { readonly dropped?: DroppedUpdate | undefined; readonly untriedPaths: readonly string[] },
   seed: number,
   isStrict: boolean,
   suggested?: string,
@@ -78,6 +80,7 @@ export function reportOf(
         ? []
         : [`Assumed: a key of the set ${writeOnce} never gets two different values.`]),
       ...(found.hasUndeclaredSet ? [`Advice: ${UNDECLARED_SET_ADVICE}.`] : []),
+      ...found.untriedPaths.map(untriedText),
       ...(found.dropped ? [droppedText(found.dropped, label !== undefined)] : []),
       ...(guessed ? [guessText(guessed)] : []),
     ].join('\n\n'),
@@ -92,6 +95,10 @@ function droppedText({ label, first, update }: DroppedUpdate, hasSeveralIds: boo
     '  the arbiter keeps the first',
     'Break ties with the arbiter of vectorClock(), and use its arbiterDefaults too. byRank of disgover/arbiters/vector-clock returns both.',
   ].join('\n');
+}
+
+function untriedText(path: string): string {
+  return `Advice: no sample has an element in ${path}, so no large set was tried there. Give such a sample, or correct the path in largeSetAt.`;
 }
 
 function suggestionText(path: string): string {
@@ -126,10 +133,12 @@ function stepText({ call, returned, remark }: Step, contacts: readonly Text[]): 
   return `${call} returns ${name ?? shown(returned)}${remark === undefined ? '' : `, ${remark}`}`;
 }
 
-/** Omits the id, which all contacts share. */
+/** Omits the id, which all contacts share, and the middle of a large set. */
 function shown(contact: Text): string {
   const { id: _, ...fields } = JSON.parse(contact);
-  return JSON.stringify(fields);
+  const text = JSON.stringify(fields);
+  if (text.length <= limits.contactBytes) return text;
+  return `${text.slice(0, SHOWN_END)} … ${text.slice(-SHOWN_END)} (${text.length} characters)`;
 }
 
 function noteOf(

@@ -3,6 +3,7 @@
 import { SeededRandom } from '../seeded-random.js';
 import { areVersions, clocksOf, haveClocks, newer, versionsBy } from './clocks.js';
 import type { Fields } from './fields.js';
+import { hostsOfLargeSets, lawOfSlices, mergesOf } from './large-sets.js';
 import {
   associative,
   broken,
@@ -125,6 +126,27 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
     lawsOfOrder.some((law) => look(law, 'any', grown));
   }
 
+  /** No host can register a large set, so the arbiter itself builds them. They are not shrunk. */
+  function lookAtLargeSets(): void {
+    const rules = arbiter.largeSet;
+    if (rules?.custom === undefined) return;
+    const laws = [...lawsOfResults, ...lawsOfOrder, lawOfSlices(rules, rules.custom)];
+    for (const given of rules.custom.paths.flatMap((path) => hostsOfLargeSets(subject.samples, path))) {
+      const hosts = fill(
+        given.map((host, i) => ({ ...host, ...Object.fromEntries(clocks.map((clock) => [clock, i])) })),
+      );
+      if (hosts === undefined || isLate()) continue;
+      for (const merges of mergesOf(arbiter, hosts, random))
+        for (const law of laws) {
+          if (isLate()) return;
+          checks++;
+          const contacts = merges.slice(0, law.size);
+          const steps = broken(law, arbiter, contacts);
+          if (steps !== undefined) return void findings.push({ law, among: 'any', contacts, steps });
+        }
+    }
+  }
+
   /** Fills in the contacts. For a law of order, it first makes them meet the assumption `writeOnce`. */
   function prepare(law: Law, among: Among, given: readonly Fields[]): readonly Text[] | undefined {
     if (writeOnce === undefined || !lawsOfOrder.includes(law)) return fill(given);
@@ -185,6 +207,7 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
   }
 
   if (findings.length === 0) lookAtSizes();
+  if (findings.length === 0) lookAtLargeSets();
 
   const isKept = (law: Law) => !findings.some((finding) => finding.law === law && finding.among === 'any');
   if (hasReshaped && findings.length === 0) look(idempotent, 'reshaped', versions);

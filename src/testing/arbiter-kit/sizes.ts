@@ -50,11 +50,16 @@ export function grownSets(samples: readonly Fields[], count: number, random: See
     return [0, 1, 2].map(() => {
       const own = keys.filter(() => random.fraction() < SHARE_OF_KEYS);
       const grown = Array.isArray(value)
-        ? own.map((key) => mapLeaves(entries[key % entries.length], (leaf) => distinct(leaf, key, [])))
+        ? own.map((key) => variantOf(entries[key % entries.length], key))
         : Object.fromEntries(own.map((key) => [`k${key}`, mapLeaves(pick(entries), shifted)]));
       return replaced(sample, path, grown);
     });
   });
+}
+
+/** A value of the same shape, which differs for each index. */
+export function variantOf(value: unknown, index: number): unknown {
+  return mapLeaves(value, (leaf) => distinct(leaf, index, []));
 }
 
 interface Leaf<Value = unknown> {

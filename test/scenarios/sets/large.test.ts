@@ -5,7 +5,7 @@ import { joinCluster } from '../../../src/cluster/index.js';
 import type { Contact } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
-import { namesIn, POOL, partOf, workersOf } from '../../support/worker-pools.js';
+import { asLargePool, mergeWorkers, namesIn, POOL, partOf, workersOf } from '../../support/worker-pools.js';
 
 const growOnly = gSet({ path: 'workers' });
 const leased = gSet({ path: 'workers', leases: true });
@@ -25,6 +25,10 @@ for (const [kind, options] of Object.entries({
   'without leases': growOnly,
   'with leases': leased,
   'under a prefix': byPrefix({ po: growOnly }),
+  'of a custom arbiter': { arbiter: asLargePool(mergeWorkers) },
+  'of a wrapped gSet under a prefix': byPrefix({
+    po: { ...growOnly, arbiter: asLargePool(growOnly.arbiter) },
+  }),
 }))
   describe(`a large set ${kind}`, () => {
     it('is returned whole by register, find, trace and watch', () =>
@@ -52,6 +56,32 @@ for (const [kind, options] of Object.entries({
         expect(namesIn(await findAt(group, 'node-3'))).to.have.length(options === leased ? 80 : 121);
       }));
   });
+
+describe('a large set with leases that is written back', () => {
+  const withWorker = (found: Contact) => ({
+    ...found,
+    data: { workers: { ...Object(found.data).workers, ...workersOf(0, 1) } },
+  });
+
+  it("keeps a worker that the host's predecessor also has, and warns", () =>
+    withPool(leased, async (group) => {
+      const successor = group.get('node-3');
+      await successor.register(withWorker(await findAt(group, 'node-3')));
+      expect(successor.snapshot().warnings.map(({ code }) => code)).to.deep.equal(['ERR_BAD_CONTACT']);
+      await group.take('node-0').close();
+      expect(namesIn(await findAt(group, 'node-1')))
+        .to.have.length(81)
+        .and.include.members(namesIn(partOf(0, 1)));
+    }));
+
+  it("is refused if nothing shows which elements are the host's, and at a strict node", () =>
+    withPool(leased, async (group) => {
+      const copy = structuredClone(await findAt(group, 'node-3'));
+      await expectCode(group.get('node-3').register(withWorker(copy)), 'ERR_BAD_CONTACT');
+      const strict = await group.start('strict', ['node-0'], { strict: true });
+      await expectCode(strict.register(withWorker(await findAt(group, 'strict'))), 'ERR_BAD_CONTACT');
+    }));
+});
 
 describe('a large set', () => {
   it('can be passed to ping and unreachable, also as a copy', () =>

@@ -13,6 +13,7 @@ import { checkObject, descriptorsOf, givenId, lacksAddressType, withId } from '.
 import type { Relays } from '../relay/relays.js';
 import { contains, differsOnlyInDefaults, isSame } from './contact-match.js';
 import type { RegistrarDeps } from './deps.js';
+import { LEASED_SET_WRITTEN_BACK } from './preflight.js';
 
 const RANDOM_ID_BYTES = 20;
 /** Signed contacts reserve 20-byte ids for those derived from public keys, so random ids need another length. */
@@ -121,16 +122,25 @@ export class ContactBuilder {
 
   /**
    * An application may register a set that it has found, with or without changes. If that is too large for one host, the
-   * elements of the other hosts are left out. A contact counts as found if it has a `transport`.
+   * elements of the other hosts are left out. A contact counts as found if it has a `transport`, which the merge of a
+   * custom arbiter may lack.
+   * @throws `ERR_BAD_CONTACT` if the set has leases, and nothing shows which elements are this host's.
    */
   #ownPartOf(id: ContactId, input: GivenContact): GivenContact {
     const { arbitration, contacts } = this.#deps;
     const rules = arbitration.largeSets.rulesOf(id);
-    if (rules === undefined || !Object.hasOwn(input, 'transport')) return input;
+    if (rules === undefined || !(rules.custom || Object.hasOwn(input, 'transport'))) return input;
     const found = this.#largeSetIn({ ...descriptorsOf(input), ...descriptorsOf({ id }) });
     const known = found && contacts.knownSet(id, contacts.cache.incumbent(id)?.contact);
     if (found === undefined || known === undefined) return input;
-    return rules.ownPartOf(found.contact, known.contact, contacts.registrations.get(id)?.contact);
+    const own = contacts.registrations.get(id)?.contact;
+    if (!arbitration.isLeasedSet(found)) return rules.ownPartOf(found.contact, known.contact, own);
+    // With leases, another host may be our own predecessor, whose elements will expire. So an element is left out only if
+    // it is the very object that `find` has returned. What the application has written stays, whoever else has it.
+    const copied = rules.ownPartOf(known.contact, withoutFoundObjects(input) as Contact, undefined);
+    const part = rules.ownPartOf(found.contact, copied, own);
+    if (Object.hasOwn(input, 'transport') && !arbitration.largeSets.recognize(part)) return part;
+    throw new DisgoverError('BAD_CONTACT', LEASED_SET_WRITTEN_BACK);
   }
 
   /**
@@ -346,6 +356,15 @@ function whyNoName(input: GivenContact): string | undefined {
     unknown &&
     `a contact has the field ${quote(unknown)}, but no name or id (give it one, or move the field into data)`
   );
+}
+
+/** A copy of a JSON value without its frozen objects, as which a node returns all its results. */
+function withoutFoundObjects(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  const entries = Object.entries(value)
+    .filter(([, inner]) => (Object(inner) === inner ? !Object.isFrozen(inner) : inner !== undefined))
+    .map(([key, inner]) => [key, withoutFoundObjects(inner)]);
+  return Array.isArray(value) ? entries.map(([, item]) => item) : Object.fromEntries(entries);
 }
 
 /** Whether `input` has fields besides its id and data, and all of them have the same values in `original`. */

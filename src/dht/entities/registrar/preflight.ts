@@ -19,6 +19,9 @@ import { lacksAddressType } from '../../contact-input.js';
 import type { RegistrarDeps } from './deps.js';
 import type { Winners } from './winners.js';
 
+export const LEASED_SET_WRITTEN_BACK =
+  "a set with leases is registered as it was found, so other hosts' elements would outlast them: register { name, data } with only this host's elements";
+
 export class Preflight {
   readonly #deps: RegistrarDeps;
   readonly #winners: Pick<Winners, 'readFromHolders'>;
@@ -42,9 +45,7 @@ export class Preflight {
 
   #mistakeInCopy(copy: EncodedContact): string | undefined {
     const { arbitration, contacts } = this.#deps;
-    // Leaving out the other hosts' elements is no cure, since one of those hosts may be our own predecessor.
-    if (arbitration.isLeasedSet(copy))
-      return "a set with leases is registered as it was found, so other hosts' elements would outlast them: register { name, data } with only this host's elements";
+    if (arbitration.isLeasedSet(copy)) return LEASED_SET_WRITTEN_BACK;
     const { id, name } = copy.contact;
     if (typeof name !== 'string' || idOfName(name) === id) return undefined;
     const knownName = contacts.bestKnown(id)?.contact.name;
@@ -63,7 +64,13 @@ export class Preflight {
     const { admission, arbitration, contacts, self } = this.#deps;
     const previous = contacts.registrations.get(version.id);
     const refusal = admission?.refusalOfOwn(version, previous, self.contact.id);
-    if (refusal !== undefined || !this.isAddition(version)) return refusal;
+    if (refusal !== undefined) return refusal;
+    // One oversized element would keep the whole set from growing.
+    const custom = arbitration.largeSets.rulesOf(version.id)?.custom;
+    const excess =
+      custom?.countOf(version.contact) && arbitration.isSet(version) && custom.excessOf(version.contact);
+    if (excess) return new Refusal('CONTACT_TOO_LARGE', excess);
+    if (!this.isAddition(version)) return undefined;
     const set = contacts.knownSet(version.id, foundSet);
     const mismatch = set && arbitration.mismatchOf(set, version);
     if (mismatch !== undefined) return new Refusal('BAD_CONTACT', mismatch);

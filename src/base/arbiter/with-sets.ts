@@ -1,0 +1,44 @@
+// How an arbiter declares its sets. It is apart from `sets.ts`, so that a page without sets does not load it.
+
+import { DisgoverError } from '../errors.js';
+import { checkOptionNames } from '../option-names.js';
+import { largeSetRules } from './large-set.js';
+import { declareSets } from './sets.js';
+
+export interface SetOptions {
+  /**
+   * Gives an arbiter's sets the size of a `gSet`: 900 elements or 28 KiB instead of 3 KiB. It is the dotted path of the
+   * object or array that holds the elements, such as `'data.workers'`, or a list of such paths.
+   */
+  readonly largeSetAt?: string | readonly string[];
+}
+
+/**
+ * Attaches a test to an `arbiter` function or to a field rule's `merge`, and returns the function. `isSet`
+ * says whether a contact, or the field's value, is a set that the function merges with those of other hosts.
+ * Such a contact never displaces another. Without the test, or if it returns `undefined`, a set is known only by a merge
+ * that equals neither of its inputs.
+ * @throws DisgoverError `ERR_BAD_OPTION`.
+ */
+export function withSets<Decision extends object, Value>(
+  decision: Decision,
+  isSet: (value: Value) => boolean | undefined,
+  options: SetOptions = {},
+): Decision {
+  checkOptionNames('withSets', options, ['largeSetAt']);
+  if (options.largeSetAt !== undefined)
+    Object.assign(decision, { largeSet: largeSetRules(checkPaths([options.largeSetAt].flat())) });
+  return declareSets(decision, isSet);
+}
+
+function checkPaths(paths: readonly string[]): readonly string[] {
+  const isValid = (path: string, i: number) =>
+    typeof path === 'string' &&
+    /^data(\.[^.]+)*$/.test(path) &&
+    !paths.some((outer, j) => i !== j && `${path}.`.startsWith(`${outer}.`));
+  if (paths.length > 0 && paths.every(isValid)) return paths;
+  throw new DisgoverError(
+    'BAD_OPTION',
+    'withSets: largeSetAt must be a path such as "data.workers", or a list of paths that do not overlap',
+  );
+}
