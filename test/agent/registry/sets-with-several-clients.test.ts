@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
 import { union } from '../../../arbiters/union.js';
-import type { Contact, DisgoverOptions } from '../../../src/index.js';
+import { type Contact, type DisgoverOptions, idOf } from '../../../src/index.js';
 import { vectorClock } from '../../../src/plugin.js';
 import type { Machine } from '../../support/agent-machines.js';
 import {
@@ -121,6 +121,22 @@ for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
       await told.sleep(10_000);
       expect(await read(told)).to.equal('a,b,c');
     });
+
+    fact(
+      'get the elements of former hosts from each route that returns one set',
+      async ({ a, b, c, sleep }) => {
+        await add(a, ['a']);
+        await add(b, ['b']);
+        await sleep(2_000);
+        await remove(b, 'pool');
+        await sleep(2_000);
+        const id = encodeURIComponent(idOf('pool'));
+        for (const agent of [a, b, c])
+          for (const path of [PATH, `/v1/find/${id}`, `/v1/contacts/${id}`])
+            expect(elementsOf((await agent.ask('GET', path)).json), path).to.have.members(['a', 'b']);
+        expect(elementsOf((await add(a, ['c'])).json)).to.have.members(['a', 'b', 'c']);
+      },
+    );
 
     fact('lose nothing when the last host is in maintenance, and restarts in it', async (told) => {
       const { a, b, sleep } = told;
