@@ -165,7 +165,11 @@ export class MergedContacts {
   }
 
   #addInHalves(set: EncodedContact, parts: readonly EncodedContact[]): EncodedContact {
-    return parts.length === 0 ? set : this.#rules.arbitrate(set, this.#mergeInHalves(parts));
+    if (parts.length === 0) return set;
+    const merged = this.#rules.arbitrate(set, this.#mergeInHalves(parts));
+    if (merged !== set || !set.isLarge || parts.length === 1) return merged;
+    // A custom set that has no room for all of the parts may have room for some.
+    return parts.reduce((sum, part) => this.#rules.arbitrate(sum, part), set);
   }
 
   #mergeInHalves(parts: readonly EncodedContact[]): EncodedContact {

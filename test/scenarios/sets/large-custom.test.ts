@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
+import { joinCluster } from '../../../src/cluster/index.js';
 import type { Contact, Disgover } from '../../../src/index.js';
 import { described, withSets } from '../../../src/plugin.js';
 import { AgentMachines, type Machine } from '../../support/agent-machines.js';
@@ -67,6 +68,30 @@ describe('a custom arbiter with largeSetAt', () => {
       expect([...new Set(refusals)]).to.deep.equal(['ERR_SET_FULL']);
       await group.runtime.sleep(60_000);
       for (const node of group.all) expect(await namesAt(node)).to.include.members(accepted);
+    }));
+
+  it('ends the refused registrations of such a race, also without strict @slow', () =>
+    with500({ ...custom, strict: false }, async (group) => {
+      const hosts = [
+        ...group.all.slice(1),
+        await group.start('a', ['node-0']),
+        await group.start('b', ['node-0']),
+      ];
+      await group.runtime.sleep(5_000);
+      await Promise.all(hosts.map((node, i) => node.register(partOf(i, 40))));
+      const collections = hosts.flatMap((node) => node.snapshot().collections);
+      expect(collections).to.deep.include({ name: 'registrations', size: 0 });
+    }));
+
+  it("fills a cluster's list with the parts that fit, if it has leases @slow", () =>
+    new SimulatedGroup(1, { ...custom, arbiterParts: isPool, k: 3 }).run(async (group) => {
+      await group.startMany(13);
+      const [cluster] = await Promise.all(group.all.map((node) => joinCluster(node)));
+      await Promise.all(group.all.map((node, i) => node.register(partOf(i, 50))));
+      await group.runtime.sleep(3_000);
+      await group.get('node-0').register(partOf(20, 50));
+      await group.runtime.sleep(3_000);
+      expect(namesIn(cluster?.get(POOL))).to.have.length(600);
     }));
 
   it('refuses an element, or other fields, that would fit into no slice', () =>

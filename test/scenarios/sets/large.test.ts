@@ -74,10 +74,16 @@ describe('a large set with leases that is written back', () => {
         .and.include.members(namesIn(partOf(0, 1)));
     }));
 
-  it("is refused if nothing shows which elements are the host's, and at a strict node", () =>
+  it('causes the warning as a deep copy too, and is refused at a strict node', () =>
     withPool(leased, async (group) => {
       const copy = structuredClone(await findAt(group, 'node-3'));
-      await expectCode(group.get('node-3').register(withWorker(copy)), 'ERR_BAD_CONTACT');
+      await group.get('node-3').register(withWorker(copy));
+      expect(
+        group
+          .get('node-3')
+          .snapshot()
+          .warnings.map(({ code }) => code),
+      ).to.deep.equal(['ERR_BAD_CONTACT']);
       const strict = await group.start('strict', ['node-0'], { strict: true });
       await expectCode(strict.register(withWorker(await findAt(group, 'strict'))), 'ERR_BAD_CONTACT');
     }));

@@ -195,8 +195,8 @@ export class Values {
     if (newContacts.length === 0) return merge;
     const mergeOfNew = this.#mergeInHalves(newContacts);
     const result = arbitration.decide(merge, mergeOfNew);
-    // This shortcut changes the order of the arbiter's inputs, so use it only if both orders give one result. Only
-    // `gSet` makes large sets, and it needs no such test.
+    // This shortcut changes the order of the arbiter's inputs, so use it only if both orders give one result. A large
+    // set needs no such test, because its arbiter must accept its slices in any order.
     const isCommutative = result.isLarge || result.equals(arbitration.decide(mergeOfNew, merge));
     return isCommutative ? result : undefined;
   }

@@ -27,7 +27,7 @@ export interface HoldingsDeps {
 
 /** A scan yields to the event loop after this many ids. */
 const IDS_PER_SLICE = 512;
-/** An abridged set has more than 1 KiB of elements, so a large set needs fewer than half of these. */
+/** A full `gSet` needs fewer than 32 slices, and a full custom set up to about 47. */
 const MAX_SLICES = 64;
 
 export class Holdings {

@@ -124,7 +124,7 @@ export class ContactBuilder {
    * An application may register a set that it has found, with or without changes. If that is too large for one host, the
    * elements of the other hosts are left out. A contact counts as found if it has a `transport`, which the merge of a
    * custom arbiter may lack.
-   * @throws `ERR_BAD_CONTACT` if the set has leases, and nothing shows which elements are this host's.
+   * @throws `ERR_BAD_CONTACT` for such a merge with leases.
    */
   #ownPartOf(id: ContactId, input: GivenContact): GivenContact {
     const { arbitration, contacts } = this.#deps;
@@ -134,13 +134,15 @@ export class ContactBuilder {
     const known = found && contacts.knownSet(id, contacts.cache.incumbent(id)?.contact);
     if (found === undefined || known === undefined) return input;
     const own = contacts.registrations.get(id)?.contact;
-    if (!arbitration.isLeasedSet(found)) return rules.ownPartOf(found.contact, known.contact, own);
-    // With leases, another host may be our own predecessor, whose elements will expire. So an element is left out only if
-    // it is the very object that `find` has returned. What the application has written stays, whoever else has it.
+    const withoutKnown = rules.ownPartOf(found.contact, known.contact, own);
+    if (!arbitration.isLeasedSet(found)) return withoutKnown;
+    // `Preflight.checkCopy` reports the mistake, but recognises it only by the transport.
+    if (!Object.hasOwn(input, 'transport')) throw new DisgoverError('BAD_CONTACT', LEASED_SET_WRITTEN_BACK);
+    // With leases, another host may be our own predecessor, whose elements will expire. So if there is room, an element is
+    // left out only if it is the very object that `find` has returned.
     const copied = rules.ownPartOf(known.contact, withoutFoundObjects(input) as Contact, undefined);
     const part = rules.ownPartOf(found.contact, copied, own);
-    if (Object.hasOwn(input, 'transport') && !arbitration.largeSets.recognize(part)) return part;
-    throw new DisgoverError('BAD_CONTACT', LEASED_SET_WRITTEN_BACK);
+    return arbitration.largeSets.recognize(part) ? withoutKnown : part;
   }
 
   /**

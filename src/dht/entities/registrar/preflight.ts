@@ -36,6 +36,13 @@ export class Preflight {
     return this.#deps.arbitration.isGrowOnlySet(contact);
   }
 
+  /** Whether refused elements must not stay registered. At a new holder, they would take the places of older ones. */
+  isAlwaysUndone(version: EncodedContact): boolean {
+    return (
+      this.#deps.arbitration.largeSets.rulesOf(version.id)?.custom !== undefined && this.isAddition(version)
+    );
+  }
+
   /** Checks an edited copy of a contact, which its `transport` gives away. @throws `ERR_BAD_CONTACT` at a strict node. */
   checkCopy(given: object, input: EncodedContact): void {
     if (!Object.hasOwn(given, 'transport') || lacksAddressType(given)) return;
