@@ -84,6 +84,8 @@ function isStillHeld(scene: FindScene, name: string, entry: Entry<Machine>): boo
   );
   // An arbiter that declares nothing shows a set only by merging.
   if (kit.isCustom && !hasMerged) return false;
+  // In a cluster, only the parts of a `gSet` outlive a member. Another arbiter's contact may describe that one server.
+  if (scene.isMember(entry.host) && (kit.isCustom || scene.history.arbiter === 'composed')) return false;
   const lasts = (one: Entry) =>
     one.endingAt === Infinity || (one.leftBehind === 'surely' && one.from + one.ttlMs > now);
   const isSuccessor = ({ from, host }: Entry<Machine>) =>

@@ -190,11 +190,14 @@ export class Contacts {
     const ownCopy = this.ownCopy(id);
     if (ownCopy === undefined) return this.hostedContact(id);
     const cachedCopy = this.cache.get(id);
-    // Our registration in a set with leases has only our own members, so we merge it with the cached set, which
-    // has the other hosts' members.
-    if (cachedCopy !== undefined && this.#deps.arbitration.isLeasedSet(cachedCopy.contact))
-      return this.values.arbitrate([cachedCopy, ownCopy])?.contact;
-    return this.hostedContact(id);
+    // Our registration in a set with leases has only our own members, so we merge it with the cached set and
+    // the cluster's list, which have the other hosts' members.
+    const { arbitration, extensions } = this.#deps;
+    const isSetCached = cachedCopy !== undefined && arbitration.isLeasedSet(cachedCopy.contact);
+    const value = isSetCached
+      ? this.values.arbitrate([cachedCopy, ownCopy])?.contact
+      : this.hostedContact(id);
+    return arbitration.isLeasedSet(ownCopy.contact) ? this.#newerOf(value, extensions?.find(id)) : value;
   }
 
   /**
