@@ -25,8 +25,6 @@ export interface LocalView {
   replicasOf(id: ContactId): readonly Contact[];
   /** The best contact that the node holds or has cached. Its host may have ended it. */
   knownContact(id: ContactId): Contact | undefined;
-  /** Whether a contact in the cluster's list is a set without leases, of which only `find` returns all elements. */
-  mayLackElements(listed: Contact): boolean;
   /** Whether hosts announce the id to this node, so that a search is unlikely to find more than `knownContact`. */
   isHolder(id: ContactId): boolean;
   /** Whether claims are already waiting for the contact's host, because it has stopped responding. */

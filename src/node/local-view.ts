@@ -22,7 +22,6 @@ export function localViewOfEngine(engine: Engine): LocalView {
         .filter(isHostCopy)
         .map((copy) => copy.contact.contact),
     knownContact: (id) => contacts.bestKnown(id)?.contact,
-    mayLackElements: (listed) => contacts.mayLackElements(EncodedContact.from(listed)),
     isHolder: (id) =>
       engine.handoff !== undefined &&
       engine.handoff.whyUnsure === undefined &&
