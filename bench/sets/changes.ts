@@ -35,7 +35,7 @@ interface Costs {
 
 const LARGE = { arbiter: 'gSet', hosts: 10, workers: 49 } as const;
 const SMALL = { arbiter: 'custom', hosts: 10, workers: 4 } as const;
-export const SETTINGS = {
+const SETTINGS = {
   '500 elements': { ...LARGE, mostKb: 145 },
   '500 elements, watched': { ...LARGE, isWatched: true, mostKb: 650 },
   '500 elements with leases': { ...LARGE, arbiter: 'leases', mostKb: 200 },
@@ -51,7 +51,7 @@ const CHANGES = 10;
 const IDLE_SECONDS = 12;
 const ROUNDS = 3;
 
-export const load = (folder: string) =>
+const load = (folder: string) =>
   exportsOf<Build>(folder, [
     '',
     '/cluster',
@@ -100,7 +100,7 @@ export async function timeOfChanges(packages: Packages, seed: number): Promise<F
   return figures;
 }
 
-export async function costsOf(build: Build, setting: Setting, seed: number): Promise<Costs> {
+async function costsOf(build: Build, setting: Setting, seed: number): Promise<Costs> {
   const { arbiter, hosts, workers, isWatched, isCluster } = setting;
   const costs = { kB: 0, cpuMs: 0, delayMs: 0, idleKb: 0 };
   // Each node has an arbiter of its own, as it would in a process of its own.
