@@ -435,7 +435,7 @@ describe('hostile bytes', () => {
 
     it('unknown parts are skipped and counted', async () => {
       const peer = await RawPeer.greeted(victim.address);
-      const parts = [u8(2), u8(7), u16(3), Buffer.from('abc'), u8(255), u16(0)];
+      const parts = [u8(2), u8(31), u16(3), Buffer.from('abc'), u8(255), u16(0)];
       peer.send(Buffer.concat([frames.ping(1, victim.node.id).subarray(0, -1), ...parts]));
       expect((await peer.expect('pong', 1)).contact?.id).to.equal(victim.node.id);
       expect(victim.counters.get('unknownPart')).to.equal(2);
