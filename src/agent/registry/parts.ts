@@ -3,6 +3,7 @@
 import { descriptionOf } from '../../base/arbiter/described.js';
 import { declaredSetOf } from '../../base/arbiter/sets.js';
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
+import { Refusal } from '../../base/errors.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJsonWithout } from '../../base/wire/json.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
@@ -115,11 +116,7 @@ export class Parts {
     const isLost = countDropped
       ? [rest, put.contact].some((one) => countDropped(contact.contact, one.contact) > 0)
       : contact.equals(rest) && !this.#rivals.decide(put.contact, rest).equals(rest);
-    if (contact.isLarge || isLost)
-      throw new DisgoverError(
-        'SET_FULL',
-        "this agent's other clients leave no room in its part: register at another agent",
-      );
+    if (isOverfull(contact, put.contact) || isLost) throw partFullError();
     return this.#nextOf({ contact, filled: put.filled }, contact);
   }
 
@@ -146,7 +143,7 @@ export class Parts {
     const { host, members } = this.#rows;
     if (record.clients === undefined || members.living < 2) return undefined;
     const [next, set] = [nextVersion(host, given), EncodedContact.from(foundSet)];
-    const isFull = (part: EncodedContact) => this.#rivals.decide(part, next).isLarge;
+    const isFull = (part: EncodedContact) => isOverfull(this.#rivals.decide(part, next), next);
     if (
       !isFull(record.contact) ||
       !hasSameContent({ ...record, contact: set }, this.#rivals.decide(set, record.contact))
@@ -189,6 +186,18 @@ export class Parts {
     const latest = host.versions.latest(previous.id) ?? previous.contact;
     return versionAfter(host, version, host.arbitrate(latest, previous.contact));
   }
+}
+
+/** A custom merge may lack the address and the version that `put` has. The next start adds them, so they must fit too. */
+export function isOverfull(part: EncodedContact, put: EncodedContact): boolean {
+  return part !== put && EncodedContact.encode({ ...put.contact, ...part.contact }) instanceof Refusal;
+}
+
+export function partFullError(): DisgoverError {
+  return new DisgoverError(
+    'SET_FULL',
+    "this agent's part of the set has no room left: register at another agent",
+  );
 }
 
 /** A standby, a declared service and a service of Consul's API each have one writer. */

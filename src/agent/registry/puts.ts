@@ -29,7 +29,7 @@ import {
 } from './contact-versions.js';
 import { type Handle, isFirst, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
-import { isShareable, type Parts } from './parts.js';
+import { isOverfull, isShareable, type Parts, partFullError } from './parts.js';
 import { type Preconditions, superseded, type WriteOptions } from './preconditions.js';
 import type { CheckPolicy } from './probes/policy.js';
 import type { Prober } from './probes/prober.js';
@@ -403,9 +403,11 @@ export class Puts {
         sharing?.others ?? [],
       );
     const kept = this.#rivals.decide(before.contact, next);
-    // A waiting standby is not registered at the node, so `versions.check` above has not counted its elements.
-    if (kept.isLarge) host.versions.check(kept, foundSet);
-    if (!kept.equals(before.contact)) return kept;
+    if (!kept.equals(before.contact)) {
+      // A waiting standby is not registered at the node, so `versions.check` above has not counted its elements.
+      if (isOverfull(kept, next)) throw partFullError();
+      return kept;
+    }
     if (contains(kept.contact, { ...given, transport: kept.contact.transport }) || this.#rivals.isPart(kept))
       return before.contact;
     throw conflictWith(kept.contact);

@@ -16,7 +16,7 @@ import {
   type Story,
   story,
 } from '../../support/simulated-agents.js';
-import { namesIn, workersOf } from '../../support/worker-pools.js';
+import { asLargePool, mergeWorkers, namesIn, workersOf } from '../../support/worker-pools.js';
 
 const PATH = '/v1/names/pool';
 const NOT_FOUND = '404 ERR_CONTACT_NOT_FOUND';
@@ -152,6 +152,27 @@ for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
       expect(await read(told)).to.equal('a,b');
     });
   });
+
+describe("an agent's part whose merge has no address", () => {
+  it(
+    'is restored even if it is full to the last byte',
+    story(
+      async ({ a, c, sleep }) => {
+        const accepted: string[] = [];
+        for (const [i, length] of [900, 900, 900, 200, ...Array(12).fill(10)].entries()) {
+          const name = `${i}`.padEnd(length, '-');
+          if ((await register(a, { [name]: 1 })).status < 300) accepted.push(name);
+        }
+        expect(accepted.length).to.be.within(4, 15);
+        await restart(a);
+        expect(outcome(await a.ask('GET', `${PATH}/checks`))).to.equal(200);
+        await sleep(5_000);
+        expect(namesIn((await c.ask('GET', `${PATH}?fresh=true`)).json)).to.have.members(accepted);
+      },
+      { node: () => ({ ...vectorClock(), arbiter: asLargePool(mergeWorkers) }) },
+    ),
+  );
+});
 
 describe("an agent's part of a gSet without leases", () => {
   const node = growing.gSet;

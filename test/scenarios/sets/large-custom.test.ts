@@ -94,6 +94,16 @@ describe('a custom arbiter with largeSetAt', () => {
       expect(namesIn(cluster?.get(POOL))).to.have.length(600);
     }));
 
+  it("leaves room for the host's address in its part", () =>
+    new SimulatedGroup(1, { strict: true, ...custom }).run(async (group) => {
+      await group.startMany(2);
+      const add = (name: string) =>
+        group.get('node-0').register({ ...POOL, data: { workers: { [name]: 1 } } });
+      for (const letter of 'abc') await add(letter.repeat(900));
+      await expectCode(add('d'.repeat(310)), 'ERR_SET_FULL');
+      await add('d'.repeat(200));
+    }));
+
   it('refuses an element, or other fields, that would fit into no slice', () =>
     new SimulatedGroup(1, { strict: true, ...custom }).run(async (group) => {
       const node = await group.start('node');

@@ -15,6 +15,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { idOfName } from '../../../base/id/name.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { withTransportOf } from '../../arbitration/arbitrate.js';
 import { lacksAddressType } from '../../contact-input.js';
 import type { RegistrarDeps } from './deps.js';
 import type { Winners } from './winners.js';
@@ -86,12 +87,19 @@ export class Preflight {
         'SET_FULL',
         'the set has no room for the new elements: split it among several names',
       );
-    if (version.isLarge || (previous !== undefined && arbitration.decide(previous, version).isLarge))
+    if (version.isLarge || (previous !== undefined && !this.#fitsInPart(previous, version)))
       return new Refusal(
         'SET_FULL',
         `this host's elements, with its earlier ones, exceed ${limits.contactBytes} B or ${limits.jsonKeys} elements: add the new ones at another host`,
       );
     return undefined;
+  }
+
+  /** A custom merge may lack the host's address, but the registration needs room for it. */
+  #fitsInPart(previous: EncodedContact, version: EncodedContact): boolean {
+    const part = this.#deps.arbitration.decide(previous, version);
+    if (part.isLarge) return false;
+    return part.addresses.length > 0 || withTransportOf(part, version) !== part;
   }
 
   /** Whether the set takes all elements of `part`, and keeps its own. */
