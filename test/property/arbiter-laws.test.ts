@@ -241,7 +241,8 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
             undefined,
           );
           expectSame(replica as Contact, other as Contact);
-          expect(EncodedContact.encode(replica)).not.to.be.instanceOf(Refusal);
+          const encoded = m.largeSet ? EncodedContact.encodeMerge(replica) : EncodedContact.encode(replica);
+          expect(encoded).not.to.be.instanceOf(Refusal);
         }),
       );
     });
