@@ -133,11 +133,12 @@ export class Arbitration {
   }
 
   /**
-   * Whether the contact is a `gSet` without leases, which does not depend on its host's health. A contact of another merging
-   * arbiter may describe one server, such as one with a `union` of tags.
+   * Whether the contact is a set without leases, of `gSet` or of an arbiter with `largeSetAt`. That does not depend on its
+   * host's health. A contact of another merging arbiter may describe one server, such as one with a `union` of tags.
    */
   outlivesHost(contact: EncodedContact): boolean {
-    return this.#stateFor(contact.id).isGSet && this.isGrowOnlySet(contact);
+    const { isGSet, arbiter } = this.#stateFor(contact.id);
+    return (isGSet || arbiter.largeSet !== undefined) && this.isGrowOnlySet(contact);
   }
 
   /**

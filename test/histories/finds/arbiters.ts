@@ -3,6 +3,7 @@
 import { byPrefix, type RuleOptions } from '../../../arbiters/by-prefix.js';
 import type { ArbiterFunction, Contact, DisgoverOptions } from '../../../src/index.js';
 import { canonicalText } from '../../../src/plugin.js';
+import { asLargePool } from '../../support/worker-pools.js';
 import { type Build, current } from './build.js';
 import { membersOf, valuesIn } from './large-sets.js';
 import type { Rule } from './model.js';
@@ -132,6 +133,10 @@ export const kits = {
   'covering set': customSet(addWorkersToGreater),
   'large set': largeSet(false),
   'large set with leases': largeSet(true),
+  'large set of a custom arbiter': {
+    ...largeSet(false),
+    options: () => ({ arbiter: asLargePool(addWorkers) }),
+  },
 } satisfies Record<string, Kit>;
 
 /** Gives only these names to the arbiter of `options`. Names under `signed/` are signed. */

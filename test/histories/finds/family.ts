@@ -59,4 +59,4 @@ export const finds: Family<FindScene> = {
   },
 };
 
-export const sets: Family<FindScene> = { ...finds, name: 'sets', historyOf: historyOfSets };
+export const sets: Family<FindScene> = { ...finds, name: 'sets', historyOf: (seed) => historyOfSets(seed) };
