@@ -30,6 +30,7 @@ async function stop(scene: FindScene, machine: Machine, how: Stop): Promise<void
   }
   const entries = scene.entries.filter(({ host }) => host === machine);
   for (const entry of entries) entry.endingAt = Math.min(entry.endingAt, scene.now);
+  machine.hasWithdrawn = how === 'closes';
   const close = () => machine.node.close({ withdraw: how === 'closes' });
   await scene.timeline.stop(machine, how === 'is killed' ? undefined : close);
   for (const entry of entries) end(scene, entry);

@@ -91,6 +91,12 @@ function isStillHeld(scene: FindScene, name: string, entry: Entry<Machine>): boo
   const isSuccessor = ({ from, host }: Entry<Machine>) =>
     from > entry.from && (host.key === entry.host.key || host.address === entry.host.address);
   if (!others.filter(isSuccessor).every(lasts)) return false;
+  // A restarted host with the same key and address is the same host, so its `close` also withdraws the earlier part.
+  const { key, address, startedAt } = entry.host;
+  const restarts = timeline.machines.filter(
+    (one) => one.key === key && one.address === address && one.startedAt > startedAt,
+  );
+  if (restarts.some(({ hasWithdrawn }) => hasWithdrawn)) return false;
   const [before, holders] = [
     timeline.holdersOf(name, entry.endingAt - SLACK_MS),
     timeline.holdersOf(name, now),

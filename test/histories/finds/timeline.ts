@@ -41,6 +41,7 @@ export interface Machine extends Place {
   stoppedAt: number;
   hasEnded?: boolean;
   wasKilled?: boolean;
+  hasWithdrawn?: boolean;
 }
 
 /** `upheaval`: any fault beyond the start or the stop of one node. */
