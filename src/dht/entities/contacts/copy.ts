@@ -36,6 +36,8 @@ interface CopyFields extends Origin {
   /** When the copy expires. */
   readonly expiresAt: number;
   readonly silent?: Silent | undefined;
+  /** Whether this is a set from the cluster's list. It has one member's address, but the parts of all. */
+  readonly isListedSet?: boolean;
 }
 
 export type HostCopy = CopyFields & Status & { readonly isMerge?: false | undefined };
@@ -140,11 +142,11 @@ export function isConfirmedSince(copy: Copy, since: number): boolean {
 }
 
 /**
- * Whether the copy can be used without asking its host: it was confirmed at `since` or later, or it is a merge,
- * which has no host to ask.
+ * Whether the copy can be used without asking its host: it was confirmed at `since` or later, or it is a merge
+ * or a listed set, for which no single host can answer.
  */
 export function isUsableUnasked(copy: Copy, since: number): boolean {
-  return copy.isMerge === true || isConfirmedSince(copy, since);
+  return copy.isMerge === true || copy.isListedSet === true || isConfirmedSince(copy, since);
 }
 
 /** Whether the host confirmed the copy after `time`. Such a copy overrides the answer to a ping sent at `time`. */

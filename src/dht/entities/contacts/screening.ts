@@ -166,7 +166,8 @@ export class Screening {
     if (contact === undefined || copies.some((copy) => copy.contact.equals(contact))) return copies;
     const listedCopy = asConfirmed(unconfirmedCopy(contact, now + limits.cacheMs), now);
     const isTakenOver = this.#stores.takenOver.find(listedCopy) !== undefined;
-    return isTakenOver ? copies : [...copies, listedCopy];
+    const isListedSet = this.#deps.arbitration.isLeasedSet(contact);
+    return isTakenOver ? copies : [...copies, { ...listedCopy, isListedSet }];
   }
 
   /** Any stored version of a signed id, even a withdrawn one. Its signature shows which key pair owns the id. */
