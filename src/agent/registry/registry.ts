@@ -405,7 +405,7 @@ export class Registry implements RowListener {
     return this.#order.run(id, async () => {
       const record = this.#preconditions.check(id, options);
       if (record === undefined) return false;
-      // Maintenance is a decision about the name, whoever asks for it.
+      // Maintenance applies to the name, and so to all its clients.
       const to = event.type === 'maintenance' ? undefined : addressedBy(record, options.handle);
       await this.#records.apply(id, { ...event, to });
       return true;

@@ -90,13 +90,14 @@ function isStillHeld(scene: FindScene, name: string, entry: Entry<Machine>): boo
     one.endingAt === Infinity || (one.leftBehind === 'surely' && one.from + one.ttlMs > now);
   const isSuccessor = ({ from, host }: Entry<Machine>) =>
     from > entry.from && (host.key === entry.host.key || host.address === entry.host.address);
-  if (!others.filter(isSuccessor).every(lasts)) return false;
+  const successors = others.filter(isSuccessor);
+  if (!successors.every(lasts)) return false;
   // A restarted host with the same key and address is the same host, so its `close` also withdraws the earlier part.
-  const { key, address, startedAt } = entry.host;
-  const restarts = timeline.machines.filter(
-    (one) => one.key === key && one.address === address && one.startedAt > startedAt,
-  );
-  if (restarts.some(({ hasWithdrawn }) => hasWithdrawn)) return false;
+  const isWithdrawnLater = ({ host: { key, address, startedAt } }: Entry<Machine>) =>
+    timeline.machines.some(
+      (one) => one.hasWithdrawn && one.key === key && one.address === address && one.startedAt > startedAt,
+    );
+  if ([entry, ...successors].some(isWithdrawnLater)) return false;
   const [before, holders] = [
     timeline.holdersOf(name, entry.endingAt - SLACK_MS),
     timeline.holdersOf(name, now),

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { type Contact, idOf } from '../../../src/index.js';
 import { amongOwners, hostRange } from '../../support/owners.js';
-import type { SimulatedGroup, StartOptions } from '../../support/simulated-group.js';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'seen';
 const elementsOf = (contact?: Contact) => (contact?.data as { seen?: object } | undefined)?.seen;
@@ -92,4 +92,20 @@ describe('a set with leases', () => {
       },
       { count: 4, ...gSet({ path: 'seen', leases: true }) },
     ));
+});
+
+describe('a gSet whose only host has restarted', () => {
+  for (const delayMs of [0, 20, 40, 60])
+    it(`has the earlier element in a find that starts ${delayMs} ms after the host's next register`, () =>
+      new SimulatedGroup(1, { ...arbiters.gSet, k: 3 }).run(async (nodes) => {
+        await nodes.startMany(16);
+        await add(nodes, 'node-9', 'earlier');
+        await restart(nodes, 'node-9', 'crash');
+        await nodes.runtime.sleep(60_000);
+        const adding = add(nodes, 'node-9', 'later');
+        await nodes.runtime.sleep(delayMs);
+        const found = await Promise.all(nodes.all.map((node) => node.find({ name }, { fresh: true })));
+        for (const set of found) expect(elementsOf(set)).to.have.property('earlier');
+        await adding;
+      }));
 });
