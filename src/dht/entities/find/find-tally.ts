@@ -24,6 +24,8 @@ export interface TallyOptions {
   readonly agree: number;
   /** The result of this node's previous find of the id. */
   readonly incumbent?: Copy | undefined;
+  /** A watch may have a previous result although the cache has dropped it, as when its host leaves the routing table. */
+  readonly isForWatch?: boolean;
 }
 
 /**
@@ -112,8 +114,9 @@ export class FindTally {
    * holders. If only a few of them reach the better host, the result would otherwise depend on the order of responses.
    */
   #wouldFailOver(): boolean {
-    const { incumbent } = this.#options;
-    if (incumbent === undefined || !this.isOutranked) return false;
+    const { incumbent, isForWatch = false } = this.#options;
+    if (!this.isOutranked) return false;
+    if (incumbent === undefined) return isForWatch;
     return !this.#confirmedCopies.some((copy) => isSameHost(copy, incumbent));
   }
 
