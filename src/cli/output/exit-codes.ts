@@ -117,6 +117,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
   ],
   refused: [
     'SUPERSEDED',
+    'SET_FULL',
     'REVISION_CONFLICT',
     'HOSTED_ELSEWHERE',
     'ID_KEY_MISMATCH',
