@@ -135,24 +135,6 @@ export class Parts {
     return contact.isLarge || hasSameContent(record, contact) ? record : { ...record, contact };
   }
 
-  /**
-   * If the part of a set without leases has no room for a put, returns it without the elements of former clients. The
-   * holders keep those, as they keep the elements of former hosts. `foundSet` must show that they have them.
-   */
-  trimmedFor(given: Given, record: RegistrationRecord, foundSet: Contact): EncodedContact | undefined {
-    const { host, members } = this.#rows;
-    if (record.clients === undefined || members.living < 2) return undefined;
-    const [next, set] = [nextVersion(host, given), EncodedContact.from(foundSet)];
-    const isFull = (part: EncodedContact) => isOverfull(this.#rivals.decide(part, next), next);
-    if (
-      !isFull(record.contact) ||
-      !hasSameContent({ ...record, contact: set }, this.#rivals.decide(set, record.contact))
-    )
-      return undefined;
-    const trimmed = this.#partOf(record.clients, record);
-    return isFull(trimmed) ? undefined : trimmed;
-  }
-
   /** Whether `found` is a merge with elements that the record lacks. */
   lacksElementsOf(record: RegistrationRecord, found: Contact): boolean {
     const set = EncodedContact.from(found);

@@ -252,9 +252,7 @@ export class Puts {
     const { id } = given;
     const { stamps, parts } = this.#deps;
     const { ttl, standby, isHeartbeat = true, isDeclared } = options;
-    let before = this.#preconditions.check(id, options, { contact: given, isStandby: standby });
-    const trimmed = before && foundSet && parts.trimmedFor(given, before, foundSet);
-    if (trimmed) before = await this.#records.apply(id, { type: 'revised', contact: trimmed });
+    const before = this.#preconditions.check(id, options, { contact: given, isStandby: standby });
     const held = options.handle === undefined ? undefined : readHandle(options.handle);
     const isKnownClient = held !== undefined && !isFirst(held);
     const isReturning = isKnownClient && before === undefined;

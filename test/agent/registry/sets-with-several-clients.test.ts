@@ -178,10 +178,10 @@ describe("an agent's part of a gSet without leases", () => {
   const node = growing.gSet;
 
   it(
-    'does not fill up with the elements of short jobs while another client stays',
+    'does not fill up with the elements of short jobs while another agent keeps the set',
     story(
       async ({ a, b, c, sleep }) => {
-        await register(a, workersOf(0, 10));
+        await register(b, workersOf(0, 10));
         for (let job = 1; job < 15; job++) {
           const answer = await register(a, workersOf(job, 10));
           expect(outcome(answer)).to.equal(200);
@@ -191,6 +191,22 @@ describe("an agent's part of a gSet without leases", () => {
         await sleep(60_000);
         for (const agent of [a, b, c])
           expect(namesIn((await agent.ask('GET', `${PATH}?fresh=true`)).json)).to.have.length(150);
+      },
+      { node },
+    ),
+  );
+
+  it(
+    'refuses further jobs while a client stays, and restores all that it has accepted',
+    story(
+      async ({ a, c, sleep }) => {
+        await register(a, workersOf(0, 10));
+        for (let job = 1; job < 5; job++)
+          await remove(a, 'pool', handleOf(await register(a, workersOf(job, 10))));
+        expect(outcome(await register(a, workersOf(5, 10)))).to.equal('409 ERR_SET_FULL');
+        await restart(a);
+        await sleep(5_000);
+        expect(namesIn((await c.ask('GET', `${PATH}?fresh=true`)).json)).to.have.length(50);
       },
       { node },
     ),
