@@ -111,6 +111,7 @@ export interface Agent extends AgentDeps {
   /**
    * Leaves the cluster and ends, within 5 seconds. The registrations end after the grace period, and the next
    * start restores them from the data directory. `graceMs` replaces the option: with 0, they end at once.
+   * Only then does an agent with a data directory also withdraw its parts of sets without leases.
    */
   close(options?: Pick<AgentOptions, 'graceMs'>): Promise<void>;
 }
@@ -171,12 +172,12 @@ export async function startAgentOn(
   const stops: (() => void)[] = [];
   const store = dataDir === undefined ? noStore : await openStore(dataDir, runtime, log);
   /** After a failed start, `graceMs` is absent, and the grace period of the previous process goes on. */
-  const end = async (graceMs?: number) => {
+  const end = async (graceMs?: number, isForGood = false) => {
     if (graceMs !== undefined) rows?.setGrace(graceMs);
     state = 'closing';
     dnsServer?.close();
     for (const stop of stops) stop();
-    await registry?.close();
+    await registry?.close(dataDir !== undefined && !isForGood);
     // HTTP still answers reads while the node closes. Waiting requests end with the node.
     await node?.close(graceMs ? { withdraw: false } : {});
     await server?.close();
@@ -297,7 +298,8 @@ export async function startAgentOn(
     // `close` may be used as an event handler, so the argument can be anything.
     const close: Agent['close'] = async (given) => {
       warnOfUnknownOptions('agent.close', given, ['graceMs']);
-      return end(graceIn(Object(given)) ?? graceMs);
+      const givenMs = graceIn(Object(given));
+      return end(givenMs ?? graceMs, givenMs === 0);
     };
     const own = { id: node.id, http: url, dns: dnsServer?.address, reload, close };
     const agent: Agent = Object.assign(Object.create(deps) as AgentDeps, own);

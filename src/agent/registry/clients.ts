@@ -66,13 +66,20 @@ export function partTransition(
   );
 }
 
-/** The clients that a request means. Without a handle, these are the ones that have put without one, or else all. */
+/**
+ * The clients that a request means. Without a handle, these are the anonymous ones, which have put without one. If the
+ * part has never had any, the request cannot be a late one of theirs, and means all clients.
+ */
 export function addressedBy(record: RegistrationRecord, handle: string | undefined): Clients {
   const clients = clientsOf(record);
   const number = handle === undefined ? undefined : readHandle(handle).handle;
   if (number !== undefined) return clients.filter((client) => client.handle === number);
   const anonymous = clients.filter(({ hasOwnHandle }) => !hasOwnHandle);
-  return anonymous.length > 0 ? anonymous : clients;
+  return hasHadAnonymousClient(record) ? anonymous : clients;
+}
+
+export function hasHadAnonymousClient(record: RegistrationRecord): boolean {
+  return record.hadAnonymousClient === true || clientsOf(record).some(({ hasOwnHandle }) => !hasOwnHandle);
 }
 
 /** The clients whose contacts make up the part. If all of them fail, the whole part does. */

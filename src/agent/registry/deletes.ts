@@ -15,6 +15,11 @@ import type { WriteOrder } from './write-order.js';
 /** How long a delete of an unknown id waits for a row that may be on its way. */
 const IN_FLIGHT_MS = 300;
 
+export interface DeleteOptions extends WriteOptions {
+  /** Without a handle, deletes all clients of this agent's part of a set. Default: see `addressedBy`. */
+  readonly all?: boolean | undefined;
+}
+
 export interface DeletesDeps {
   readonly node: Disgover;
   readonly rows: AgentRows;
@@ -34,7 +39,7 @@ export class Deletes {
   }
 
   /** As `Registry.delete`, without a handle. */
-  async delete(id: ContactId, options: WriteOptions): Promise<boolean> {
+  async delete(id: ContactId, options: DeleteOptions): Promise<boolean> {
     const { order, records, rivals, whyNotAdmitted } = this.#deps;
     let ended = await order.run(id, () => this.#delete(id, options));
     if (ended === undefined && (await this.#appears(id, options)))
@@ -53,9 +58,11 @@ export class Deletes {
   }
 
   /** Resolves to the deleted rows of other hosts; `undefined` if the list has no such entity. */
-  async #delete(id: ContactId, options: WriteOptions): Promise<readonly Listing[] | undefined> {
+  async #delete(id: ContactId, options: DeleteOptions): Promise<readonly Listing[] | undefined> {
     const { node, rows, records, rivals, preconditions } = this.#deps;
     const record = preconditions.check(id, options);
+    const to = record && !options.all ? addressedBy(record, undefined) : undefined;
+    if (to?.length === 0) throw onlyClientsWithHandles();
     const listed = rows.directory.find(id);
     const others = record?.isStandby ? [] : rivals.all(id);
     const isListed = ({ contact }: Listing) => listed?.equals(contact) === true;
@@ -77,7 +84,7 @@ export class Deletes {
     const tombstones = rivals.tombstonesFor(ended, record !== undefined);
     if (tombstones.length + earlier.length > 0) preconditions.checkAdmitted();
     else if (record === undefined) return undefined;
-    await records.apply(id, { type: 'delete', to: record && addressedBy(record, undefined) }, tombstones);
+    await records.apply(id, { type: 'delete', to }, tombstones);
     for (const listing of earlier) await deleteByTakeOver(node, rivals, listing);
     return ended;
   }
@@ -129,6 +136,13 @@ async function deleteByTakeOver(node: Disgover, rivals: Rivals, listing: Listing
       'HOSTED_ELSEWHERE',
       `${rivals.hostOf(listing)} runs an earlier release and keeps it: delete it there`,
     );
+}
+
+function onlyClientsWithHandles(): DisgoverError {
+  return new DisgoverError(
+    'CONTACT_NOT_FOUND',
+    "this agent's part of the set has only clients with handles left: to delete them too, add ?all=true",
+  );
 }
 
 function partHostedBy(host: string): DisgoverError {

@@ -1,12 +1,13 @@
 // Builds this agent's part of a set from the contacts of its clients (see clients.ts).
 
 import { descriptionOf } from '../../base/arbiter/described.js';
-import { declaredSetOf } from '../../base/arbiter/sets.js';
+import { declaredSetOf, isSetOf } from '../../base/arbiter/sets.js';
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import { Refusal } from '../../base/errors.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJsonWithout } from '../../base/wire/json.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
+import { contains } from '../../dht/entities/registrar/contact-match.js';
 import { type Contact, DisgoverError } from '../../index.js';
 import { contributorsOf, type Sharing } from './clients.js';
 import { type Given, nextVersion, versionAfter } from './contact-versions.js';
@@ -37,6 +38,28 @@ export class Parts {
   /** Whether the contact may be a set without leases, whose holders have elements that no host has any more. */
   mayBeGrowOnly(contact: Contact): boolean {
     return this.mayBeSet(contact) && !this.#rows.host.isPart(contact);
+  }
+
+  /** Whether the record is known to be a part of a set. An undeclared arbiter shows that only by a merge. */
+  isPart(record: RegistrationRecord): boolean {
+    const { contact } = record;
+    if (record.clients !== undefined) return true;
+    if (!this.mayBeSet(contact.contact)) return false;
+    if (this.#rivals.isPart(contact)) return true;
+    // The list lacks former hosts, and those outside the cluster.
+    const known = this.#rows.host.versions.rival(contact.id, false);
+    return known !== undefined && this.#rivals.areParts(contact, EncodedContact.from(known));
+  }
+
+  /** Whether a custom arbiter declares that the contact is no set. The shipped ones merge such a contact into a set. */
+  isDeclaredNoSet(given: Given): boolean {
+    const arbiter = this.#rows.rules.ruleOf(given.id);
+    return descriptionOf(arbiter) === undefined && declaredSetOf(arbiter, given) === false;
+  }
+
+  isDeclaredGrowOnly(contact: Contact | undefined): boolean {
+    if (contact === undefined) return false;
+    return isSetOf(this.#rows.rules.ruleOf(contact.id), contact) && this.mayBeGrowOnly(contact);
   }
 
   /** Whether a further client adds to the record, instead of replacing it. */
@@ -144,7 +167,7 @@ export class Parts {
     return (
       !merged.equals(set) ||
       this.#rivals.areParts(record.contact, set) ||
-      hasAllOf(found.data, record.contact.contact.data)
+      contains(found.data, record.contact.contact.data)
     );
   }
 
@@ -185,14 +208,6 @@ export function partFullError(): DisgoverError {
 /** A standby, a declared service and a service of Consul's API each have one writer. */
 export function isShareable({ isStandby, isDeclared, isOfConsul }: Partial<Terms>): boolean {
   return !isStandby && !isDeclared && !isOfConsul;
-}
-
-/** Whether `whole` has all fields and elements of `part`, in any order. */
-function hasAllOf(whole: unknown, part: unknown): boolean {
-  if (typeof part !== 'object' || part === null) return whole === part;
-  if (Array.isArray(part))
-    return Array.isArray(whole) && part.every((one) => whole.some((other) => hasAllOf(other, one)));
-  return Object.entries(part).every(([key, value]) => hasAllOf(Object(whole)[key], value));
 }
 
 function hasSameContent({ contact, filled }: Version, other: EncodedContact): boolean {

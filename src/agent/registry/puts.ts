@@ -102,6 +102,8 @@ export interface PutsDeps {
   readonly preconditions: Preconditions;
   /** Whether the holders have yet to respond to the last put of the id. */
   readonly isAnnouncing: (id: ContactId) => boolean;
+  /** As `Reconciler.withdrawn`. */
+  readonly withdrawn: (id: ContactId) => Promise<unknown> | undefined;
   readonly find: (id: ContactId, options: FindOptions) => Promise<Contact | undefined>;
 }
 
@@ -127,26 +129,29 @@ export class Puts {
       contact.id === undefined
         ? contactIdOfBytes(this.#deps.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
-    const { order, rows, isAnnouncing } = this.#deps;
+    const { order, rows, isAnnouncing, withdrawn } = this.#deps;
     const given = { ...contact, id };
     const readSet = this.#readerOfSet(given);
     let foundSet: Contact | undefined;
     let known: readonly number[] | undefined;
     const outside: Outside = {};
     const mindsOutside = !options.isDeclared && (options.expect !== undefined || options.standby === true);
+    // An announce would cancel the withdrawal of a part that has just ended, and so continue its set.
+    const withdrawing = withdrawn(id);
+    const read = async () => {
+      if (withdrawing) await withdrawing;
+      foundSet = await readSet?.();
+    };
     const probe = () => {
       known = this.#otherWrites(id);
       const isListedLater = options.isDeclared && this.#records.get(id) === undefined;
       if (isListedLater) return Promise.resolve();
       const asking = mindsOutside && this.#askOutside(id, outside);
-      const reading = readSet?.().then((set) => {
-        foundSet = set;
-      });
       return Promise.all([
         this.#probe(id, checked, options, given),
         this.#learnOwningKey(id),
         asking,
-        reading,
+        read(),
       ]);
     };
     const write = () => {
@@ -156,7 +161,7 @@ export class Puts {
       return this.#put(given, checked, this.#againstOutside(id, outside, options), foundSet);
     };
     const mayWait =
-      checked.checks.length > 0 || rows.rules.isSigned(id) || mindsOutside || readSet !== undefined;
+      checked.checks.length > 0 || rows.rules.isSigned(id) || mindsOutside || readSet || withdrawing;
     const { ended, ...registered } = await (mayWait
       ? order.runProbed(id, checked.checks, probe, write)
       : order.run(id, write));
@@ -168,7 +173,12 @@ export class Puts {
 
   /** A renewal adds no elements, so it need not read its set. */
   #readerOfSet(given: Given): (() => Promise<Contact | undefined>) | undefined {
-    const read = this.#deps.rows.host.versions.readerOfSet(given);
+    const { rows, parts, find } = this.#deps;
+    const { versions } = rows.host;
+    // The latest version may be that of a set that has ended.
+    if (parts.isDeclaredNoSet(given) && parts.isDeclaredGrowOnly(versions.latest(given.id)))
+      return () => find(given.id, { fresh: true, timeoutMs: HOST_MS }).catch(() => undefined);
+    const read = versions.readerOfSet(given);
     const record = this.#records.get(given.id);
     if (read === undefined || record === undefined) return read;
     const digest = digestOf(given);
@@ -253,6 +263,7 @@ export class Puts {
     const { stamps, parts } = this.#deps;
     const { ttl, standby, isHeartbeat = true, isDeclared } = options;
     const before = this.#preconditions.check(id, options, { contact: given, isStandby: standby });
+    if (!isDeclared) this.#checkForm(given, before, foundSet);
     const held = options.handle === undefined ? undefined : readHandle(options.handle);
     const isKnownClient = held !== undefined && !isFirst(held);
     const isReturning = isKnownClient && before === undefined;
@@ -343,6 +354,20 @@ export class Puts {
       ended,
       ...(ttl !== undefined && leaseOf(client)),
     };
+  }
+
+  /** A custom arbiter would drop either the set or a contact that is no set. @throws DisgoverError `ERR_BAD_CONTACT`. */
+  #checkForm(given: Given, before: RegistrationRecord | undefined, foundSet: Contact | undefined): void {
+    const { parts } = this.#deps;
+    if (!parts.isDeclaredNoSet(given)) return;
+    const hosted = [before ?? [], this.#rivals.all(given.id).filter(isLiving)].flat();
+    if (
+      [foundSet, ...hosted.map(({ contact }) => contact.contact)].some((one) => parts.isDeclaredGrowOnly(one))
+    )
+      throw new DisgoverError(
+        'BAD_CONTACT',
+        'the id has a set, and the arbiter declares that this contact is none: give it elements, or use another name',
+      );
   }
 
   /** The client's own elements. Without leases, these include its earlier ones. */

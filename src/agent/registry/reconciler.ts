@@ -1,7 +1,7 @@
 // Resolves conflicts between a record and the registrations of other hosts, and publishes the record in the
 // DHT.
 
-import type { RegistrationChange } from '../../base/contracts/extension.js';
+import type { PackedContact, RegistrationChange } from '../../base/contracts/extension.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
@@ -35,6 +35,8 @@ export class Reconciler {
   readonly #deps: ReconcilerDeps;
   // Puts that the holders have not acknowledged yet. Their replicas predate the put. Bounded by the records.
   readonly #announcing = new Set<EncodedContact>();
+  // Possible parts of sets without leases whose withdrawal is being sent. Bounded by the node's pending withdrawals.
+  readonly #withdrawing = new Map<ContactId, PackedContact>();
   // Versions whose rival in the DHT is being examined. Bounded by the records.
   readonly #contested = new Set<EncodedContact>();
   // Ids whose next version could not be stored. Bounded by the records.
@@ -68,7 +70,7 @@ export class Reconciler {
     if (record === undefined || !this.#belongsInDht(record)) {
       if (record && !record.isStandby && this.#deps.parts.mayBeGrowOnly(record.contact.contact))
         return void this.#withdrawUnlessNeeded(record, cause);
-      return this.#asOwnChange(() => versions.withdraw(id));
+      return this.#withdraw(id);
     }
     const { contact } = record;
     if (versions.own(id) === contact) return;
@@ -91,6 +93,15 @@ export class Reconciler {
   isAnnouncing(id: ContactId): boolean {
     const record = this.#deps.records.get(id);
     return record !== undefined && this.#announcing.has(record.contact);
+  }
+
+  /**
+   * Waits until the holders have responded to the withdrawal of a part of a set without leases, or for `HOST_MS`. Returns
+   * nothing if none is under way.
+   */
+  withdrawn(id: ContactId): Promise<unknown> | undefined {
+    const isDone = () => !this.#withdrawing.has(id);
+    return isDone() ? undefined : this.#deps.rivals.until(isDone, HOST_MS);
   }
 
   /** The rows or tombstones of an id have changed. */
@@ -134,6 +145,26 @@ export class Reconciler {
     this.#stopped.abort();
   }
 
+  /** The withdrawal of its last part would end a set without leases, so the closing node leaves these parts at the holders. */
+  keepPartsAtClose(): void {
+    const { records, rows, parts } = this.#deps;
+    for (const record of records.all())
+      if (parts.isPart(record) && parts.mayBeGrowOnly(record.contact.contact))
+        rows.host.versions.keepAtClose(record.contact.id);
+  }
+
+  #withdraw(id: ContactId): void {
+    const { versions } = this.#deps.rows.host;
+    const own = versions.own(id);
+    if (own === undefined) return;
+    if (this.#deps.parts.mayBeGrowOnly(own.contact)) this.#withdrawing.set(id, own);
+    this.#asOwnChange(() =>
+      versions.withdraw(id, () => {
+        if (this.#withdrawing.get(id) === own) this.#withdrawing.delete(id);
+      }),
+    );
+  }
+
   /**
    * A contact of another merging arbiter than `gSet` may describe one server, which must be hidden when it fails. So it
    * stays only if the holders have elements that it could not bring back.
@@ -156,7 +187,7 @@ export class Reconciler {
         this.#failingParts.set(contact, 'needed');
         this.onPublished(id, cause);
       } else if (cause === 'restored' && versions.own(id) === undefined) versions.retract(contact);
-      else this.#asOwnChange(() => versions.withdraw(id));
+      else this.#withdraw(id);
     });
   }
 

@@ -66,6 +66,10 @@ export interface RegistrationRecord extends Terms {
   readonly hasFailed?: boolean | undefined;
   /** The clients that share a part of a set, in the order of their last puts (see clients.ts). */
   readonly clients?: readonly RegistrationRecord[] | undefined;
+  /** The part of a set has had a client without a handle, whose requests may still arrive (see clients.ts). */
+  readonly hadAnonymousClient?: boolean | undefined;
+  /** The record only stands for a part that has ended at this time (see ended-parts.ts). */
+  readonly endedAt?: number | undefined;
 }
 
 /** How long a maintenance outlives the lease of its record. */

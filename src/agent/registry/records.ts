@@ -10,13 +10,15 @@ import { type ContactId, DisgoverError, type Logger, type Runtime } from '../../
 import type { Store } from '../store/store.js';
 import { CheckIndex } from './check-index.js';
 import { isSameHealth, NOT_PROBED } from './check-state.js';
-import { type PartEvent, type PartTransition, partTransition } from './clients.js';
+import { hasHadAnonymousClient, type PartEvent, type PartTransition, partTransition } from './clients.js';
+import { EndedParts } from './ended-parts.js';
 import { Outages } from './outages.js';
-import type { Parts } from './parts.js';
+import { isShareable, type Parts } from './parts.js';
 import type { Prober } from './probes/prober.js';
 import {
   awaitsProbe,
   checksOf,
+  clientsOf,
   describeHealth,
   healthOf,
   maintenanceOf,
@@ -49,6 +51,7 @@ export class Records {
   /** Covers all records. After a change, each needs `republish`. */
   agentMaintenance: Health | undefined;
   readonly #timers: Timers;
+  readonly #endedParts: EndedParts;
   readonly #checkIndex = new CheckIndex();
   readonly #listeners: ((id: ContactId) => void)[] = [];
   readonly #deps: RecordsDeps;
@@ -72,6 +75,7 @@ export class Records {
       outages: new Outages(runtime, store),
       onEvent: (id, event) => this.later(id, () => this.apply(id, event())),
     });
+    this.#endedParts = new EndedParts(runtime, (id) => this.saveLater(id));
     store.onRecovered(() => {
       for (const id of this.#unsaved) this.saveLater(id);
       for (const id of this.#unsavedTombstones) this.saveTombstones(id);
@@ -149,6 +153,7 @@ export class Records {
       before && before.digest !== next.record?.digest ? [...given, ...unmarked(rows, before)] : given;
     if (before && !next.record && (event.type === 'probed' || event.type === 'overdue'))
       this.#log('warn', before, 'has ended: a check has stayed critical for too long');
+    if (before && !next.record) this.#rememberIfPart(before, event.type);
     if (next.store === 'first') await this.#save(id, next.record, tombstones);
     this.#publish(id, next, event.type);
     for (const tombstone of tombstones) rows.rules.tombstones.add(tombstone);
@@ -192,6 +197,7 @@ export class Records {
       isInGrace,
       probeMs,
     });
+    if (next.record === undefined) this.#rememberIfPart(record, 'restored');
     // The store still has the registration if this fails, so it is served anyway.
     if (isChanged || next.store)
       await this.#save(id, next.record, tombstones).catch(() => this.#unsaved.add(id));
@@ -221,6 +227,7 @@ export class Records {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timers.stop();
+    this.#endedParts.stop();
     this.#deps.prober.stop();
     await Promise.allSettled([this.#lastSave]);
     // The store may still have their results from before an outage, which a restart in a grace period would trust.
@@ -229,10 +236,31 @@ export class Records {
   }
 
   #transition(before: RegistrationRecord | undefined, event: PartEvent): PartTransition {
-    const next = partTransition(before, event, wallClock(this.#deps.runtime));
+    const now = wallClock(this.#deps.runtime);
+    const next = this.#withAnonymousClientsNoted(before, partTransition(before, event, now));
     if (next.record?.clients === undefined || event.type === 'revised') return next;
     const record = this.#deps.parts.updated(before, next.record);
     return record === next.record ? next : { ...next, record, store: next.store ?? 'later' };
+  }
+
+  /** A part notes the anonymous clients that it has had, also those of the part that has ended before it. */
+  #withAnonymousClientsNoted(before: RegistrationRecord | undefined, next: PartTransition): PartTransition {
+    const { record } = next;
+    if (record === undefined || record.hadAnonymousClient || !isShareable(record)) return next;
+    const hadAnonymousClient =
+      before && record.clients
+        ? hasHadAnonymousClient(before)
+        : record.hasOwnHandle && (before ?? this.#endedParts.get(record.contact.id))?.hadAnonymousClient;
+    return hadAnonymousClient ? { ...next, record: { ...record, hadAnonymousClient } } : next;
+  }
+
+  /** If the write that ends the record fails, the record stays, and is stored in preference to the ended part. */
+  #rememberIfPart(record: RegistrationRecord, cause: RecordEvent['type']): void {
+    if (record.endedAt !== undefined) return this.#endedParts.add(record, record.hadAnonymousClient);
+    if (!this.#deps.parts.isPart(record)) return;
+    // Anonymous clients that end the part with their own delete have no late one to send.
+    const isAnonymous = clientsOf(record).some(({ hasOwnHandle }) => !hasOwnHandle);
+    this.#endedParts.add(record, isAnonymous ? cause !== 'delete' : record.hadAnonymousClient);
   }
 
   async #save(
@@ -245,7 +273,7 @@ export class Records {
     const tombstones =
       wasUnsaved || added.length > 0 ? [...rows.rules.tombstones.of(id), ...added] : undefined;
     try {
-      this.#lastSave = store.save(id, record, tombstones);
+      this.#lastSave = store.save(id, record ?? this.#endedParts.get(id), tombstones);
       await this.#lastSave;
     } catch (error) {
       // A write with an unknown outcome is undone when the store works again.
@@ -260,7 +288,10 @@ export class Records {
     // A tombstone for the ended record may still arrive, and must not cover the next one.
     if (before && !record) this.#deps.stamps.see(id, before.stamp);
     if (record === undefined) this.#records.delete(id);
-    else this.#records.set(id, record);
+    else {
+      this.#records.set(id, record);
+      this.#endedParts.delete(id);
+    }
     if (!this.#isClosed) this.#timers.apply(id, next);
     const [formerChecks, checks] = [checksOf(before), checksOf(record)];
     if (checks !== formerChecks) this.#checkIndex.update(id, formerChecks, checks);

@@ -24,7 +24,7 @@ import type { Check } from './check.js';
 import { meansOnlyTtlCheck } from './check-ids.js';
 import type { Report } from './check-state.js';
 import { addressedBy } from './clients.js';
-import { Deletes } from './deletes.js';
+import { type DeleteOptions, Deletes } from './deletes.js';
 import { firstHandle, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
 import { Parts } from './parts.js';
@@ -106,7 +106,8 @@ export class Registry implements RowListener {
     this.#preconditions = preconditions;
     const find = this.find.bind(this);
     const isAnnouncing = (id: ContactId) => this.#reconciler.isAnnouncing(id);
-    this.#puts = new Puts({ ...shared, preconditions, policy, prober, find, isAnnouncing });
+    const withdrawn = (id: ContactId) => this.#reconciler.withdrawn(id);
+    this.#puts = new Puts({ ...shared, preconditions, policy, prober, find, isAnnouncing, withdrawn });
     this.#deletes = new Deletes({ ...shared, preconditions, find });
     this.#maintenance = new AgentMaintenance(shared);
     this.#reconciler = new Reconciler(shared);
@@ -342,10 +343,15 @@ export class Registry implements RowListener {
    * Deletes at any agent. False if there is none.
    * @throws DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`.
    */
-  async delete(id: ContactId, given: WriteOptions = {}): Promise<boolean> {
+  async delete(id: ContactId, given: DeleteOptions = {}): Promise<boolean> {
     const reading = this.#withWholeSet(id, given);
     const options = reading ? await reading : given;
-    return options.handle === undefined ? this.#deletes.delete(id, options) : this.release(id, options);
+    const deleting =
+      options.handle === undefined ? this.#deletes.delete(id, options) : this.release(id, options);
+    const isDeleted = await deleting;
+    // The client's next put may go to another agent, and must not find the set that has ended.
+    await this.#reconciler.withdrawn(id);
+    return isDeleted;
   }
 
   /** Ends a record that a newer entry has replaced, even if the store fails. */
@@ -377,10 +383,14 @@ export class Registry implements RowListener {
     if (this.#rivals.hasTombstoneOfFormerKey(id)) this.#reconciler.reviewConsulServices();
   }
 
-  /** Stops leases and checks, and refuses further writes. The next start restores the records. */
-  close(): Promise<void> {
+  /**
+   * Stops leases and checks, and refuses further writes.
+   * @param mayReturn Whether a next start is expected to restore the records.
+   */
+  async close(mayReturn: boolean): Promise<void> {
     this.#reconciler.stop();
-    return this.#records.close();
+    await this.#records.close();
+    if (mayReturn) this.#reconciler.keepPartsAtClose();
   }
 
   /** A condition may name a set as the client has found it. Returns nothing if the write need not wait for a read. */
@@ -407,6 +417,7 @@ export class Registry implements RowListener {
       if (record === undefined) return false;
       // Maintenance applies to the name, and so to all its clients.
       const to = event.type === 'maintenance' ? undefined : addressedBy(record, options.handle);
+      if (to?.length === 0) return false;
       await this.#records.apply(id, { ...event, to });
       return true;
     });

@@ -91,6 +91,10 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
   // Schema 2 did not mark the services of Consul.
   const mark = !stored.isOfConsul && hasConsulId(stored.contact, host.contact.id) && { isOfConsul: true };
   const kept = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
+  if (kept.endedAt !== undefined) {
+    await records.restore(kept, false);
+    return isSigned && stored.isStandby ? undefined : host.versions.retract(contact);
+  }
   const isDeleted = rivals.isDeleted(kept);
   const record = isDeleted ? kept : withTrustedStamp(deps, kept);
   const winner = rivals.winnerOver(record);

@@ -84,6 +84,43 @@ for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
       expect(await read(told)).to.equal(NOT_FOUND);
     });
 
+    fact('are not touched by the late requests of a client without a handle', async (told) => {
+      const { a, sleep } = told;
+      await add(a, ['late'], { ttl: 5 });
+      const ada = handleOf(await register(a, ['a']));
+      await sleep(6_000);
+      await restart(a, 'power cut');
+      expect(outcome(await a.ask('POST', `${PATH}/renew`))).to.equal(NOT_FOUND);
+      for (const _ of [1, 2]) expect(outcome(await remove(a, 'pool'))).to.equal(NOT_FOUND);
+      expect(outcome(await a.ask('POST', `${PATH}/renew`, undefined, ada))).to.equal(200);
+      await add(a, ['b']);
+      expect(outcome(await a.ask('DELETE', `${PATH}?all=true`))).to.equal(204);
+      expect(await read(told)).to.equal(NOT_FOUND);
+    });
+
+    if (name !== 'a custom arbiter')
+      fact(
+        'are not touched by the late delete of a client that had expired before they came',
+        async (told) => {
+          const { a, sleep } = told;
+          await add(a, ['late'], { ttl: 5 });
+          await sleep(6_000);
+          await restart(a, 'power cut');
+          await remove(a, 'pool', handleOf(await register(a, ['job'])));
+          await register(a, ['a']);
+          expect(outcome(await remove(a, 'pool'))).to.equal(NOT_FOUND);
+          expect(await read(told)).to.equal('a');
+        },
+      );
+
+    fact('all end by a delete without a handle, if each client of the part has had one', async (told) => {
+      await add(told.a, ['former']);
+      await remove(told.a, 'pool');
+      for (const worker of ['a', 'b']) await register(told.a, [worker]);
+      expect(outcome(await remove(told.a, 'pool'))).to.equal(204);
+      expect(await read(told)).to.equal(NOT_FOUND);
+    });
+
     fact('fail and recover one by one', async (told) => {
       const { a } = told;
       await register(a, ['a'], { check: { id: 'a', ttl: 600 } });

@@ -3,6 +3,9 @@
 //
 // No worker is ever refused because of another, and all members list each healthy one. With leases they list no other.
 // Without leases, an agent's part is listed for as long as one of its workers is healthy.
+//
+// A script may add itself beside them, without a handle. It sends its delete after its lease has run out, which must end
+// no worker.
 
 import assert from 'node:assert/strict';
 import { idOf } from '../../../src/index.js';
@@ -14,6 +17,7 @@ const NAME = 'pool';
 const HANDLE = 'x-disgover-handle';
 const RENEWAL_MS = 3_000;
 const TIMEOUT_MS = 10_000;
+const SCRIPT_TTL = 5;
 
 interface Worker {
   readonly member: string;
@@ -28,6 +32,7 @@ interface Worker {
 export class Workers {
   readonly #scene: AgentScene;
   readonly #workers: Worker[] = [];
+  #lastScript: string | undefined;
 
   constructor(scene: AgentScene) {
     this.#scene = scene;
@@ -52,6 +57,7 @@ export class Workers {
       await this.#put(worker);
       void this.#scene.guarded(() => this.#keep(worker));
     }
+    if (value % 2 === 0) void this.#scene.guarded(() => this.#runScript(agent, `${agent.slot}:${value}.0`));
   }
 
   async disturb(choose: Choose): Promise<void> {
@@ -88,6 +94,23 @@ export class Workers {
         assert(isListed === isHealthy, `${slot} ${isListed ? 'lists' : 'lacks'} worker ${member}`);
       }
     }
+  }
+
+  async #runScript(agent: Machine, member: string): Promise<void> {
+    const process = agent.agent;
+    const script: Worker = { member, agent, ttl: SCRIPT_TTL, target: undefined, isRunning: false };
+    const clients = () => process.registry.record(idOf(NAME))?.clients ?? [];
+    this.#lastScript = member;
+    await this.#put({ ...script });
+    if (!clients().some(({ ttl }) => ttl === SCRIPT_TTL)) return;
+    await this.#scene.sleep(1_000 * SCRIPT_TTL + 1_000);
+    // A later process may have another disk.
+    if (agent.agent !== process) return;
+    const hasScript = clients().some(({ ttl }) => ttl === SCRIPT_TTL);
+    const answer = await this.#send(script, 'DELETE', '');
+    // The delete cannot tell one script from another.
+    const mayEndScript = hasScript || this.#lastScript !== member;
+    assert(mayEndScript || answer?.status !== 204, `the late delete of ${member} has ended workers`);
   }
 
   async #keep(worker: Worker): Promise<void> {

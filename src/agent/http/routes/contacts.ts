@@ -16,7 +16,7 @@ import { conditionOf, contactAnswer, notFound } from '../contact-answer.js';
 import type { HttpDeps } from '../deps.js';
 import { type Entity, readEntity } from '../entity.js';
 import { pageOf } from '../page-of.js';
-import { health, integer, text, where } from '../query.js';
+import { health, integer, text, where, yes } from '../query.js';
 import { ok, type Route, route } from '../route.js';
 import { contact, count, listOf, object, openObject, text as textSchema } from '../schemas.js';
 import { shownContact } from '../shown.js';
@@ -134,8 +134,10 @@ const changes: readonly Route[] = [
   route('DELETE', '/v1/contacts/:id', {
     summary:
       'Withdraws an entity, also one that another agent hosts. Takes `If-Match` and `X-Disgover-Handle`.',
+    query: { all: yes("Without a handle: delete all clients of this agent's part of a set.") },
     answers: { 204: { description: 'The entity is withdrawn.' } },
-    run: (call, { registry, cluster }) => noContent(call, cluster, registry.delete(call.id, optionsOf(call))),
+    run: (call, { registry, cluster }) =>
+      noContent(call, cluster, registry.delete(call.id, { ...optionsOf(call), all: call.query.all })),
   }),
   route('GET', '/v1/contacts/:id/handle', {
     summary:

@@ -129,7 +129,7 @@ export class LocalRegistrations {
     return sentAt !== undefined && sentAt >= since;
   }
 
-  /** Whether this process has registered and ended the id, as far as it remembers. */
+  /** Whether this process has ended a registration of the id, as far as it remembers. */
   hasEnded(id: ContactId): boolean {
     return this.#removalNumbers.has(id);
   }
@@ -204,12 +204,17 @@ export class LocalRegistrations {
     this.#rivalries.delete(id);
     this.#winningAnnounceTimes.delete(id);
     if (!this.#contacts.delete(id)) return false;
+    this.markEnded(id);
+    this.#notify(id);
+    return true;
+  }
+
+  /** Records the end of a registration, which may be that of an earlier process. */
+  markEnded(id: ContactId): void {
     this.#changeCount++;
     // When the map is full, `set` evicts the oldest entry and returns its value.
     const evictedNumber = this.#removalNumbers.set(id, this.number);
     if (evictedNumber !== undefined) this.#forgottenUpTo = evictedNumber;
-    this.#notify(id);
-    return true;
   }
 
   /** Stores the registration as the newest entry in the log of changes, and tells the listeners. */

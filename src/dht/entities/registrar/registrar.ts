@@ -170,7 +170,9 @@ export class Registrar {
     calls.close(new DisgoverError('CLOSED', 'the node is closed'));
     writes.close(notifiesHolders);
     const released = contacts.releaseAll();
-    if (notifiesHolders) this.#publisher.isWithdrawingAll = true;
+    const { keptAtClose } = this.versions;
+    for (const id of keptAtClose) released.delete(id);
+    if (notifiesHolders) this.#publisher.isWithdrawingAll = keptAtClose.size === 0;
     else released.clear();
     const allSent = announcer.withdrawAll(
       released,

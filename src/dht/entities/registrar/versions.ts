@@ -17,6 +17,8 @@ import type { RegistrarDeps } from './deps.js';
 const ignore = () => {};
 
 export class ExactVersions implements Versions, IdRules {
+  /** At most one id per registration. */
+  readonly keptAtClose = new Set<ContactId>();
   readonly #deps: CallDeps;
   readonly #node: RegistrarDeps;
 
@@ -120,17 +122,24 @@ export class ExactVersions implements Versions, IdRules {
     this.#deps.contacts.reinstate(id);
   }
 
-  withdraw(id: ContactId): void {
+  withdraw(id: ContactId, onDone: () => void = ignore): void {
     const ourContact = this.own(id);
-    if (ourContact !== undefined) endRegistration(this.#deps, ourContact, 'always', NO_CALLER);
+    const caller = { onDone, onAbort: () => onDone() };
+    if (ourContact === undefined || !endRegistration(this.#deps, ourContact, 'always', caller)) onDone();
+  }
+
+  keepAtClose(id: ContactId): void {
+    if (this.own(id) !== undefined) this.keptAtClose.add(id);
   }
 
   /** Sends a withdrawal for a contact that this process has not registered. */
   retract({ contact }: PackedContact): void {
     const withdrawal = this.#deps.builder.withdrawalOf(EncodedContact.from(contact));
     // Do not withdraw an id that this process has registered, because that registration is the newer state.
-    if (withdrawal !== undefined && this.own(withdrawal.id) === undefined)
-      this.#deps.announcer.withdraw(withdrawal.id, withdrawal, NO_CALLER);
+    if (withdrawal === undefined || this.own(withdrawal.id) !== undefined) return;
+    // A holder that misses the withdrawal, or has another version, asks this process, and must believe its denial.
+    this.#deps.contacts.registrations.markEnded(withdrawal.id);
+    this.#deps.announcer.withdraw(withdrawal.id, withdrawal, NO_CALLER);
   }
 }
 

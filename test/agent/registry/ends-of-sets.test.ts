@@ -1,0 +1,208 @@
+// A set ends when its last part does: no earlier, and for good.
+
+import { expect } from 'chai';
+import { compose } from '../../../arbiters/compose.js';
+import { gSet } from '../../../arbiters/g-set.js';
+import { union } from '../../../arbiters/union.js';
+import { type Contact, Disgover, type DisgoverOptions } from '../../../src/index.js';
+import { type ArbiterFunction, vectorClock, withSets } from '../../../src/plugin.js';
+import { memory } from '../../../transports/memory/index.js';
+import type { Machine } from '../../support/agent-machines.js';
+import { outcome, put, remove, restart, type Story, story } from '../../support/simulated-agents.js';
+import { asLargePool, isPool, mergeWorkers, namesIn } from '../../support/worker-pools.js';
+
+const PATH = '/v1/names/pool';
+const NOT_FOUND = '404 ERR_CONTACT_NOT_FOUND';
+type Arbiter = () => Partial<DisgoverOptions>;
+
+const declared = (merge: ArbiterFunction) => ({
+  ...vectorClock(),
+  arbiter: withSets<ArbiterFunction, Contact>((a, b) => merge(a, b), isPool),
+});
+const custom: Record<string, Arbiter> = {
+  'a declared set': () => declared(mergeWorkers),
+  'a large declared set': () => ({ ...vectorClock(), arbiter: asLargePool(mergeWorkers) }),
+  'a declared set that yields to other contacts': () =>
+    declared((a, b) => (isPool(b) ? mergeWorkers(a, b) : b)),
+};
+const arbiters: Record<string, Arbiter> = {
+  gSet: () => gSet({ path: 'workers' }),
+  union: () => compose({ rest: vectorClock(), fields: { 'data.workers': union() } }),
+  ...custom,
+};
+
+const add = (agent: Machine, worker: string, terms = {}) =>
+  put(agent, 'pool', { data: { workers: { [worker]: 1 } }, ...terms });
+
+async function read(agent: Machine): Promise<unknown> {
+  const answer = await agent.ask('GET', `${PATH}?fresh=true`);
+  return answer.status === 200 ? namesIn(answer.json).join() : outcome(answer);
+}
+
+async function expectEverywhere({ world }: Story, expected: string): Promise<void> {
+  for (const agent of world.machines) expect(await read(agent), `at ${agent.slot}`).to.equal(expected);
+}
+
+/** Leaves `a` as the last host of a set that also has an element of `b`. */
+async function leaveToLastHost({ a, b, sleep }: Story, terms = {}): Promise<void> {
+  await add(a, 'a', terms);
+  await add(b, 'b');
+  await sleep(2_000);
+  await remove(b, 'pool');
+  await sleep(2_000);
+}
+
+for (const [name, node] of Object.entries(arbiters))
+  describe(`the last part of ${name}`, () => {
+    const fact = (title: string, tell: (told: Story) => Promise<void>) => it(title, story(tell, { node }));
+
+    fact("keeps the other hosts' elements through a clean restart", async (told) => {
+      const { a, c, sleep } = told;
+      await leaveToLastHost(told);
+      await put(a, 'db', { data: {} });
+      await a.stop('close');
+      await sleep(20_000);
+      expect(await c.node.find({ name: 'db' }, { fresh: true })).to.equal(undefined);
+      await a.start();
+      await sleep(5_000);
+      await expectEverywhere(told, 'a,b');
+    });
+
+    fact('takes the set along if its agent stops for good', async (told) => {
+      await leaveToLastHost(told);
+      await told.a.stop('close', { graceMs: 0 });
+      expect(await read(told.c)).to.equal(NOT_FOUND);
+    });
+
+    for (const next of ['a', 'b'] as const)
+      fact(`is followed by a new set if ${next} puts right after the delete`, async (told) => {
+        await leaveToLastHost(told);
+        await expectEverywhere(told, 'a,b');
+        expect(outcome(await remove(told.a, 'pool'))).to.equal(204);
+        expect(namesIn((await add(told[next], 'new')).json)).to.deep.equal(['new']);
+        await told.sleep(30_000);
+        await expectEverywhere(told, 'new');
+      });
+
+    fact('is followed by a new set if a put comes right after its expiry', async (told) => {
+      const { a, sleep } = told;
+      await leaveToLastHost(told, { ttl: 10 });
+      for (let ms = 0; ms < 10_000 && a.agent.registry.size > 0; ms++) await sleep(1);
+      await add(a, 'new');
+      await sleep(30_000);
+      await expectEverywhere(told, 'new');
+    });
+
+    for (const end of ['is deleted', 'expires'])
+      for (const side of ['alone', 'with one holder'])
+        fact(`ends if it ${end} while its agent is cut off ${side}, and then restarts`, async (told) => {
+          const { world, a, b, c, sleep } = told;
+          await leaveToLastHost(told, end === 'expires' ? { ttl: 15 } : {});
+          const heal = side === 'alone' ? world.partition([a], [b, c]) : world.partition([a, b], [c]);
+          if (end === 'is deleted') expect(outcome(await remove(a, 'pool'))).to.equal(204);
+          await sleep(20_000);
+          await restart(a, 'power cut');
+          await restart(a, 'close');
+          heal();
+          await sleep(90_000);
+          await expectEverywhere(told, NOT_FOUND);
+          expect(outcome(await remove(b, 'pool'))).to.equal(NOT_FOUND);
+        });
+  });
+
+describe('a set whose holders have to be looked up', () => {
+  for (const end of ['delete', 'expiry'])
+    it(
+      `starts anew with a put right after the ${end} of its last part`,
+      story(
+        async (told) => {
+          const { world, a, sleep } = told;
+          for (let i = 0; i < 6; i++) await world.add();
+          await leaveToLastHost(told, { ttl: 10 });
+          if (end === 'delete') await remove(a, 'pool');
+          for (let ms = 0; ms < 10_000 && a.agent.registry.size > 0; ms++) await sleep(1);
+          await add(a, 'new');
+          await sleep(30_000);
+          await expectEverywhere(told, 'new');
+        },
+        { node: () => ({ ...gSet({ path: 'workers' }), k: 3, replicas: 3 }) },
+      ),
+    );
+});
+
+describe('a part that has ended', () => {
+  const node = arbiters.gSet as Arbiter;
+  const storedAt = ({ agent }: Machine) => [...agent.store.records()].flat();
+
+  it(
+    'does not return in a grace period, and leaves the disk when the holders have forgotten it',
+    story(
+      async (told) => {
+        const { a, sleep } = told;
+        await add(a, 'a', { ttl: 600 });
+        await remove(a, 'pool');
+        await sleep(1_800_000);
+        await restart(a, 'close');
+        expect(a.agent.registry.size).to.equal(0);
+        expect(storedAt(a)).to.have.length(1);
+        await sleep(1_801_000);
+        expect(storedAt(a)).to.have.length(0);
+      },
+      { node, agent: { graceMs: 30_000 } },
+    ),
+  );
+
+  it(
+    'is not withdrawn again once the name has a new part',
+    story(
+      async (told) => {
+        await add(told.a, 'old');
+        await remove(told.a, 'pool');
+        await leaveToLastHost(told);
+        await restart(told.a);
+        await told.sleep(5_000);
+        await expectEverywhere(told, 'a,b');
+      },
+      { node },
+    ),
+  );
+});
+
+for (const [name, node] of Object.entries(custom))
+  describe(`a contact that is no set, for the name of ${name}`, () => {
+    const putServer = async (agent: Machine, terms = {}) =>
+      outcome(await put(agent, 'pool', { data: { port: 1 }, ...terms }));
+
+    it(
+      'is refused at each agent until the set has ended',
+      story(
+        async (told) => {
+          const { a, b, c, sleep } = told;
+          await leaveToLastHost(told);
+          for (const agent of [a, b, c])
+            for (const terms of [{}, { standby: true }])
+              expect(await putServer(agent, terms)).to.equal('400 ERR_BAD_CONTACT');
+          await expectEverywhere(told, 'a,b');
+          await remove(a, 'pool');
+          await sleep(2_000);
+          expect(await putServer(b)).to.equal(201);
+        },
+        { node },
+      ),
+    );
+
+    it(
+      'is refused if only a node outside the cluster hosts the set',
+      story(
+        async (told) => {
+          const { network, runtime } = told.world;
+          const transport = memory({ network, host: '127.1.2.1', port: 1 });
+          const host = await Disgover.start({ transport, runtime, seeds: [told.b.node.contact], ...node() });
+          await host.register({ name: 'pool', data: { workers: { x: 1 } } });
+          expect(await putServer(told.a)).to.equal('400 ERR_BAD_CONTACT');
+          await expectEverywhere(told, 'x');
+        },
+        { node },
+      ),
+    );
+  });
