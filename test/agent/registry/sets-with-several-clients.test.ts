@@ -175,6 +175,18 @@ for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
       },
     );
 
+    fact('lose nothing when the last host restarts cleanly, again and again', async (told) => {
+      const { a, b, sleep } = told;
+      await add(a, ['b']);
+      await add(b, ['a']);
+      await remove(b, 'pool');
+      await sleep(2_000);
+      for (const round of [1, 2]) {
+        await restart(a, 'close');
+        expect(await read(told), `after restart ${round}`).to.equal('a,b');
+      }
+    });
+
     fact('lose nothing when the last host is in maintenance, and restarts in it', async (told) => {
       const { a, b, sleep } = told;
       await add(a, ['b']);
