@@ -11,6 +11,8 @@ export interface Entry<Data = unknown> extends Contact<Data> {
   readonly name?: string;
   /** Present if the call asks for `health`, and the entry warns, fails or is in maintenance. */
   readonly health?: EntryHealth;
+  /** In a listing: the contact is a set that may lack elements, because the agent has not read its holders. */
+  readonly isPartial?: true;
 }
 
 export interface HealthFilter {

@@ -29,6 +29,7 @@ import {
   type PageOptions,
   type WatchOptions,
 } from './list/cluster-list.js';
+import { setFinderOf } from './list/find-set.js';
 import type { Unhealthy } from './list/health-list.js';
 import { runOf } from './list/runs.js';
 import { ServiceList } from './list/service-list.js';
@@ -87,6 +88,7 @@ export class Cluster {
     this.#list = new ClusterList({
       host: () => this.#exchange.host,
       known: () => this.#exchange.members.list,
+      findSet: setFinderOf(node),
       store,
       onDecided: (ended) => {
         this.#exchange.onDecided(ended);
@@ -172,7 +174,7 @@ export class Cluster {
       run: runOf(members.me) as number,
       hasStates: agent !== undefined,
       isAdmitted: (own) => {
-        const listed = host.refusalOf && this.#list.get(own.id);
+        const listed = host.refusalOf && this.#list.listedParts(own.id);
         return listed === undefined || host.refusalOf?.(own.contact, listed) !== 'ID_KEY_MISMATCH';
       },
       onRun: (run) => this.#describe({ run, born: startOf(members.me.contact) }),
@@ -231,6 +233,7 @@ export class Cluster {
       await abortable(restore(this), signal);
       this.#ownRows.release();
     }
+    await abortable(this.#list.sets.firstReads(), signal);
     if (this.#serviceList.isEnded) throw new DisgoverError('CLOSED', 'the node was closed while joining');
   }
 
@@ -289,7 +292,7 @@ export class Cluster {
     return !this.#serviceList.isEnded && this.#exchange.members.forget(contactIdOf(id));
   }
 
-  /** The contacts that living members have registered. */
+  /** The contacts that living members have registered. A set without leases also has the elements of other hosts. */
   list(options: { readonly where?: (contact: Contact) => boolean } = {}): readonly Contact[] {
     checkOptionNames('list', options, ['where']);
     const { where = () => true } = options;
@@ -306,7 +309,7 @@ export class Cluster {
 
   /** The number of contacts in `list`. */
   get size(): number {
-    return this.#list.directory.visible.size;
+    return this.#list.size;
   }
 
   /** The contact of an id in `list`. */
@@ -314,6 +317,21 @@ export class Cluster {
     const contact = this.#list.get(contactIdOf(id));
     if (contact === undefined) warnIfBareName(this.#exchange.host, 'get', id);
     return contact;
+  }
+
+  /** Like `get`, but of a set only what healthy members have registered. So its address is that of a live host. */
+  listedParts(id: IdInput): Contact | undefined {
+    return this.#list.listedParts(contactIdOf(id));
+  }
+
+  /** Whether the contact is a set without leases that may lack elements, because its holders have not been read. */
+  isPartial(id: IdInput): boolean {
+    return this.#list.sets.partial.has(contactIdOf(id));
+  }
+
+  /** The ids for which `isPartial` is true. */
+  get partial(): readonly string[] {
+    return [...this.#list.sets.partial];
   }
 
   /**

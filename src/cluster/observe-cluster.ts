@@ -4,6 +4,7 @@ import type { Contact } from '../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { warnOfUnknownOptions } from '../base/process-warnings.js';
+import { abortable } from '../base/runtime/abort.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
@@ -12,6 +13,7 @@ import { CONTROL } from './directory/control-origin.js';
 import { AntiEntropy } from './gossip/anti-entropy.js';
 import type { ClusterChange } from './list/changes.js';
 import { ClusterList, type WatchOptions } from './list/cluster-list.js';
+import { setFinderOf } from './list/find-set.js';
 import type { Unhealthy } from './list/health-list.js';
 import type { Member } from './member.js';
 import { MemberList } from './members/member-list.js';
@@ -41,7 +43,11 @@ export class ClusterObserver implements Extension {
     const { runtime } = this.#host;
     this.#alarms = new Alarms(runtime);
     this.#members = new MemberList(runtime);
-    this.#list = new ClusterList({ host: () => this.#host, known: () => this.#members });
+    this.#list = new ClusterList({
+      host: () => this.#host,
+      known: () => this.#members,
+      findSet: setFinderOf(node),
+    });
     this.#list.start();
     this.#antiEntropy = new AntiEntropy({
       alarms: this.#alarms,
@@ -59,8 +65,10 @@ export class ClusterObserver implements Extension {
   async start(nodes: readonly Contact[], signal: AbortSignal | undefined): Promise<boolean> {
     const isFound = await this.#antiEntropy.withAny(nodes, signal);
     this.#answeredAt = this.#host.runtime.now();
-    if (isFound) this.#follow();
-    return isFound;
+    if (!isFound) return false;
+    this.#follow();
+    await abortable(this.#list.sets.firstReads(), signal);
+    return true;
   }
 
   /** Like `cluster.members()`. */

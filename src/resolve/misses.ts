@@ -1,12 +1,8 @@
 // Whether a member may conclude from its list that a name does not exist.
 
 import { DisgoverError } from '../base/errors.js';
+import { isOwnGroup } from '../base/own-group.js';
 import type { Cluster } from '../cluster/index.js';
-
-/** Whether the node has no peer, and no seed but itself. With `expect`, a node is also `alone` if its seeds fail. */
-export function isOwnGroup(node: Cluster['node']): boolean {
-  return node.state === 'alone' && node.bootstrap.explain().seeds.every(({ state }) => state === 'self');
-}
 
 /**
  * Why a name that the member has not found may still exist, if it may. `noNodes` is the error of a lookup that has reached

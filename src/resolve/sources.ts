@@ -58,14 +58,15 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
   const { services } = cluster;
   const instances = (name: string, last: Pool) => {
     const exact = services.find(name);
-    const other = exact.length > 0 || cluster.get(idOf(name)) ? undefined : otherCase(name, services.names);
+    const other =
+      exact.length > 0 || cluster.listedParts(idOf(name)) ? undefined : otherCase(name, services.names);
     const found = other === undefined ? exact : services.find(other);
     last.setNearness(nearnessOf(cluster, found, prefer));
     return found;
   };
   const entity = (name: string, fresh: boolean, last: Pool): ReturnType<NameSource['entity']> => {
     const id = idOf(name);
-    const listed = cluster.get(id);
+    const listed = cluster.listedParts(id);
     // An entity that fails its check is not listed, but caches of the network may still have it.
     if (listed !== undefined || cluster.healthOf(id) !== undefined) return listed;
     last.drop(({ contact }) => isInstanceOf(contact, name));

@@ -94,7 +94,11 @@ describe('a newcomer', () => {
       return digest;
     };
     const host = { runtime, ask } as unknown as NodeExtensionHost;
-    const { directory, rules, runs } = new ClusterList({ host: () => host, known: () => list });
+    const { directory, rules, runs } = new ClusterList({
+      host: () => host,
+      known: () => list,
+      findSet: async () => undefined,
+    });
     const antiEntropy = new AntiEntropy({
       alarms: new Alarms(runtime),
       host,

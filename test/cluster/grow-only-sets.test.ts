@@ -52,7 +52,7 @@ describe('a set without leases in a cluster', () => {
       await startWithDepartedHost(group, 10);
       for (const node of group.all) group.cutOff(node);
       const finds = group.all.map((node) =>
-        node.find(POOL, { timeoutMs: 1_000 }).then(
+        node.find(POOL, { timeoutMs: 1_000, maxAgeMs: 0 }).then(
           (pool) => namesIn(pool).length,
           ({ code }) => code,
         ),

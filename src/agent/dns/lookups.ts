@@ -55,8 +55,8 @@ export class Lookups {
       .find(id, { timeoutMs: TIMEOUT_MS })
       .then((contact) => {
         // The entity is listed by now. A cached result would hide its later withdrawal.
-        if (cluster.get(id) !== undefined) this.#recent.delete(name);
-        if (contact === undefined || cluster.get(id) !== undefined) this.#found.delete(name);
+        if (cluster.listedParts(id) !== undefined) this.#recent.delete(name);
+        if (contact === undefined || cluster.listedParts(id) !== undefined) this.#found.delete(name);
         else this.#found.set(name, lookup);
         return contact;
       })

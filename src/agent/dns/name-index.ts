@@ -25,7 +25,7 @@ interface Branch {
   names: number;
 }
 
-type Listed = Pick<Cluster, 'changes' | 'list' | 'unhealthy' | 'members' | 'me' | 'hosts'>;
+type Listed = Pick<Cluster, 'changes' | 'list' | 'listedParts' | 'unhealthy' | 'members' | 'me' | 'hosts'>;
 
 const NONE: readonly Contact[] = [];
 
@@ -92,7 +92,7 @@ export class NameIndex {
     this.#last = changes.last;
     if (news === undefined) return this.#rebuild();
     for (const change of news) {
-      if (change.type === 'registered') this.#set(change.contact.id, change.contact);
+      if (change.type === 'registered') this.#setListed(change.contact);
       if (change.type === 'ended') this.#set(change.contact.id, undefined);
       if (change.type === 'health') this.#set(`!${change.contact.id}`, change.health && change.contact);
       if (change.type === 'member') this.#setMember(change.member);
@@ -103,9 +103,14 @@ export class NameIndex {
   #rebuild(): void {
     this.#branches.clear();
     this.#contacts.clear();
-    for (const contact of this.#cluster.list()) this.#set(contact.id, contact);
+    for (const contact of this.#cluster.list()) this.#setListed(contact);
     for (const { contact } of this.#cluster.unhealthy()) this.#set(`!${contact.id}`, contact);
     for (const member of this.#cluster.members()) this.#setMember(member);
+  }
+
+  /** The whole of a set may have the address of a host that has left. */
+  #setListed({ id }: Contact): void {
+    this.#set(id, this.#cluster.listedParts(id));
   }
 
   #setMember(member: Member): void {

@@ -5,6 +5,7 @@ import { DisgoverError } from '../../base/errors.js';
 import { type ContactId, checkContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { sleep } from '../../base/runtime/sleep.js';
+import { type Health, isFailing } from '../../cluster/directory/row-state.js';
 import type { Contact } from '../../index.js';
 import type { AgentDeps } from '../deps.js';
 import {
@@ -45,8 +46,15 @@ export async function pageOf({ cluster, runtime }: AgentDeps, query: PageQuery):
     if (next === undefined || contacts.length === limit) break;
     await sleep(runtime, 0);
   }
+  // The list of a service has only the healthy parts of a set.
+  const asListed = (instance: Contact) =>
+    isFailing(instance.health as Health | undefined)
+      ? instance
+      : listedContact(cluster, cluster.get(instance.id) ?? instance, health);
   const others =
-    service === undefined ? failingContacts(cluster, health) : instancesOf(cluster, service, health);
+    service === undefined
+      ? failingContacts(cluster, health)
+      : instancesOf(cluster, service, health).map(asListed);
   const added = others.filter((one) => one.id > after && isWanted(one)).slice(0, limit + 1);
   const all = contacts.concat(added.map((contact) => shownContact(contact))).sort(byId);
   const page = all.slice(0, limit);

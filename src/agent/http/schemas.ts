@@ -44,6 +44,7 @@ export const contact: Schema = {
     'data?': { description: 'Any JSON value.' },
     'service?': text,
     'transport?': transport,
+    'isPartial?': { description: 'In a listing: true for a set whose holders have not been read.' },
     'health?': { description: 'On request, if the registration does not pass: `{ status, reason }`.' },
   }),
   description: 'All other fields belong to the arbiter.',

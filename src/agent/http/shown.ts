@@ -49,10 +49,11 @@ export function failingContacts(cluster: Cluster, query: HealthQuery | undefined
     .map(({ contact, health }) => shownContact(contact, health));
 }
 
-/** A listed contact. With a query, it shows a warning of its check. */
+/** A listed contact. With a query, it shows a warning of its check. A set shows if it is partial. */
 export function listedContact(cluster: Cluster, contact: Contact, query: HealthQuery | undefined): Contact {
   const health = query && cluster.healthOf(contact.id)?.health;
-  return shownContact(contact, isFailing(health) ? undefined : health);
+  const shown = shownContact(contact, isFailing(health) ? undefined : health);
+  return cluster.isPartial(contact.id) ? { ...shown, isPartial: true } : shown;
 }
 
 /** The instances of a service that a query asks for, sorted by id. */

@@ -1,6 +1,7 @@
 // The registrations of this agent, for all its interfaces. Each write becomes an event of a record.
 
 import type { Cidr } from '../../base/address/cidr.js';
+import { isOwnGroup } from '../../base/own-group.js';
 import type { Row } from '../../cluster/directory/batch.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
@@ -17,7 +18,6 @@ import {
   type Logger,
   type Runtime,
 } from '../../index.js';
-import { isOwnGroup } from '../../resolve/misses.js';
 import type { Store } from '../store/store.js';
 import { AgentMaintenance } from './agent-maintenance.js';
 import type { Check } from './check.js';

@@ -185,6 +185,8 @@ export interface Versions {
   latest(id: ContactId): Contact | undefined;
   /** Builds the version after `known`, with address and arbiter fields. @throws as `node.register`. */
   next(contact: ContactInput, known: Contact | undefined): PackedContact;
+  /** Whether the arbiter declares the version a set, and its elements have no leases. */
+  isGrowOnlySet(version: PackedContact): boolean;
   /** Whether the version is a part of a set without leases, of `gSet` or with `largeSetAt`. */
   outlivesHost(version: PackedContact): boolean;
   /** If the contact adds to a set without leases, returns the function that reads this set from its holders. */

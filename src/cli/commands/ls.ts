@@ -10,7 +10,7 @@ import type { Contact } from '../../index.js';
 import type { Context } from '../context.js';
 import { healthFlag, whereFlag } from '../input/flags.js';
 import { type Listing, listed, printList } from '../output/cluster-table.js';
-import { healthCells, idText, transportText } from '../output/contact-text.js';
+import { dataText, healthCells, idText, transportText } from '../output/contact-text.js';
 import { type AskFlags, addAskFlags } from '../requests/question.js';
 
 interface Flags extends AskFlags, HealthFilter {
@@ -50,7 +50,7 @@ function contactsWith(where: readonly Pair[], health: HealthFilter['health']): L
       idText(entry.id),
       ...healthCells(entry, health),
       transportText(entry.transport),
-      entry.data === undefined ? '' : JSON.stringify(entry.data),
+      dataText(entry),
     ],
     none:
       where.length === 0

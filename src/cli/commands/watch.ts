@@ -6,7 +6,7 @@ import type { Contact, Member } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { whereFlag } from '../input/flags.js';
 import { printChanges, type Table } from '../output/cluster-table.js';
-import { idText, rolesText, transportText } from '../output/contact-text.js';
+import { dataText, idText, rolesText, transportText } from '../output/contact-text.js';
 import { jsonText } from '../output/output.js';
 import { checkEnd, readCluster } from '../requests/cluster-source.js';
 import { type AskFlags, addAskFlags } from '../requests/question.js';
@@ -76,7 +76,8 @@ function rowOfMember({ id, state, transport, ...member }: Member): Row {
   };
 }
 
-function rowOfContact({ id, service, transport, data }: Contact): Row {
-  const said = [typeof service === 'string' ? service : [], data === undefined ? [] : JSON.stringify(data)];
+function rowOfContact(contact: Contact): Row {
+  const { id, service, transport } = contact;
+  const said = [typeof service === 'string' ? service : [], dataText(contact) || []];
   return { id, cells: ['contact', transportText(transport), said.flat().join(' '), idText(id)] };
 }

@@ -76,3 +76,9 @@ export function nameOf(id: ContactId): string | undefined {
   const name = nameInId(id);
   return name !== undefined && printable(name) === name ? name : undefined;
 }
+
+/** The mark of a partial set comes first, because a long cell is cut. */
+export function dataText({ data, isPartial }: Contact): string {
+  if (data === undefined) return '';
+  return `${isPartial === true ? '(partial) ' : ''}${JSON.stringify(data)}`;
+}

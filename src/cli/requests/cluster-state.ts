@@ -25,6 +25,7 @@ export class ClusterState {
       case 'all':
         this.members = new Map(change.members.map((member) => [member.id, member]));
         this.contacts = new Map(change.contacts.map((contact) => [contact.id, contact]));
+        for (const id of change.partial ?? []) this.#markPartial(id);
         this.#unhealthy = new Map(
           change.unhealthy?.map(({ contact, health }) => [contact.id, { ...contact, health }]),
         );
@@ -37,6 +38,7 @@ export class ClusterState {
         return;
       case 'registered':
         this.contacts.set(change.contact.id, change.contact);
+        if (change.isPartial) this.#markPartial(change.contact.id);
         return;
       case 'health':
         if (change.health === undefined) this.#unhealthy.delete(change.contact.id);
@@ -45,6 +47,12 @@ export class ClusterState {
       case 'ended':
         this.contacts.delete(change.contact.id);
     }
+  }
+
+  /** Marks a set as an agent's listing does. */
+  #markPartial(id: string): void {
+    const contact = this.contacts.get(id);
+    if (contact !== undefined) this.contacts.set(id, { ...contact, isPartial: true });
   }
 }
 

@@ -13,8 +13,8 @@ export type ClusterNews =
   | { readonly type: 'member'; readonly member: Member }
   /** A member is not listed any more: it ended a day ago, or `forget` has removed it. */
   | { readonly type: 'forgotten'; readonly member: Member }
-  /** An entity was registered or its contact has changed. */
-  | { readonly type: 'registered'; readonly contact: Contact }
+  /** An entity was registered or its contact has changed. `isPartial`: see `cluster.isPartial`. */
+  | { readonly type: 'registered'; readonly contact: Contact; readonly isPartial?: true }
   /** An entity was withdrawn, or its host has ended. `contact` is its last contact. */
   | { readonly type: 'ended'; readonly contact: Contact }
   /** Only with the option `health`. Without `health`, the entry passes again or has ended. */
@@ -35,6 +35,8 @@ export type ClusterChange = { readonly number: number } & (
       readonly type: 'all';
       readonly members: readonly Member[];
       readonly contacts: readonly Contact[];
+      /** The ids of the contacts that are partial; see `cluster.isPartial`. Absent if there are none. */
+      readonly partial?: readonly string[];
       /** Only with the option `health`. */
       readonly unhealthy?: readonly Unhealthy[];
       /** Absent if there are no orders. */

@@ -25,6 +25,7 @@ import { HealthList } from './health-list.js';
 import { RowRules } from './row-rules.js';
 import { Runs } from './runs.js';
 import type { ServiceList } from './service-list.js';
+import { type FindSet, WholeSets } from './whole-sets.js';
 
 export interface PageOptions {
   /** The page begins with the first id after this one. By default it begins with the first of all. */
@@ -53,7 +54,8 @@ export type ChangeFeed = Pick<Feed<ClusterChange>, 'last' | 'isEnded' | 'after' 
 /** `host` and `known` are functions because they are created later. The first change needs them. */
 export interface ClusterListDeps {
   readonly host: () => NodeExtensionHost;
-  readonly known: () => Pick<MemberList, 'get' | typeof Symbol.iterator>;
+  readonly known: () => Pick<MemberList, 'get' | 'living' | typeof Symbol.iterator>;
+  readonly findSet: FindSet;
   readonly store?: DirectoryStore | undefined;
   /** The control plane has made a decision. `ended`: nodes that are no longer members. */
   readonly onDecided?: (ended: readonly ContactId[]) => void;
@@ -71,6 +73,7 @@ export class ClusterList {
   readonly directory: Directory;
   readonly rules: RowRules;
   readonly runs: Runs;
+  readonly sets: WholeSets;
   readonly health = new HealthList();
   readonly decisions = new Decisions(
     () => this.#deps.host().runtime.now(),
@@ -110,6 +113,13 @@ export class ClusterList {
       isAdmitted: (id) => this.decisions.system === undefined || this.decisions.admitted(id) !== undefined,
       onGrace: (member) => this.#emit({ type: 'member', member: this.#shown(member) }),
     });
+    this.sets = new WholeSets({
+      host,
+      directory,
+      memberCount: () => known().living,
+      find: deps.findSet,
+      onFound: (change) => this.#emitContact(change),
+    });
     this.rules = new RowRules({
       host,
       contactOf: (member) => known().get(member)?.contact,
@@ -128,6 +138,7 @@ export class ClusterList {
   end(): void {
     this.#feed.end();
     this.runs.stop();
+    this.sets.stop();
     this.rules.stop();
   }
 
@@ -146,11 +157,33 @@ export class ClusterList {
   }
 
   contacts(): readonly Contact[] {
-    return [...this.directory.visible.all()].map(({ contact }) => contact);
+    return Array.from(this.#all(), ({ contact }) => contact);
+  }
+
+  get size(): number {
+    return this.directory.visible.size + this.sets.unlisted.size;
+  }
+
+  *#all(): Generator<EncodedContact> {
+    for (const listed of this.directory.visible.all()) yield this.sets.get(listed.id) ?? listed;
+    for (const id of this.sets.unlisted) yield this.sets.get(id) as EncodedContact;
+  }
+
+  /** The contacts with ids after `after`, sorted by id. */
+  *#inOrder(after: string): Generator<EncodedContact> {
+    const { sets } = this;
+    const unlisted = [...sets.unlisted].filter((id) => id > after).sort();
+    let next = 0;
+    for (const listed of this.directory.visible.inOrder(after)) {
+      while (next < unlisted.length && (unlisted[next] as ContactId) < listed.id)
+        yield sets.get(unlisted[next++] as ContactId) as EncodedContact;
+      yield sets.get(listed.id) ?? listed;
+    }
+    for (const id of unlisted.slice(next)) yield sets.get(id) as EncodedContact;
   }
 
   *eachAsJson(where?: (contact: Contact) => boolean): Generator<string> {
-    for (const encoded of this.directory.visible.all()) {
+    for (const encoded of this.#all()) {
       const isWanted = where === undefined || where(encoded.contact);
       if (where !== undefined) encoded.forgetParsed();
       yield isWanted ? jsonOf(encoded) : '';
@@ -158,6 +191,10 @@ export class ClusterList {
   }
 
   get(id: ContactId): Contact | undefined {
+    return (this.sets.get(id) ?? this.directory.find(id))?.contact;
+  }
+
+  listedParts(id: ContactId): Contact | undefined {
     return this.directory.find(id)?.contact;
   }
 
@@ -174,7 +211,7 @@ export class ClusterList {
 
   /** The arbiter's choice among all rows of an id, also those that do not count. */
   latest(id: ContactId): Contact | undefined {
-    let latest = this.get(id);
+    let latest = this.listedParts(id);
     for (const { status, contact } of this.directory.listings(id))
       if (status !== 'counts' && status !== 'refused')
         latest = latest ? this.#deps.host().arbitrate(latest, contact.contact) : contact.contact;
@@ -210,7 +247,7 @@ export class ClusterList {
     const contacts: Contact[] = [];
     let read = 0;
     let last: ContactId | undefined;
-    for (const encoded of this.directory.visible.inOrder(after)) {
+    for (const encoded of this.#inOrder(after)) {
       if (contacts.length === limit || read++ === limits.contactsReadForPage) return { contacts, next: last };
       last = encoded.id;
       const { contact } = encoded;
@@ -234,6 +271,7 @@ export class ClusterList {
         number: this.#feed.last,
         members: this.members(),
         contacts: this.contacts(),
+        ...(this.sets.partial.size > 0 && { partial: [...this.sets.partial] }),
         ...(health && { unhealthy: this.health.all() }),
         ...(orders.length > 0 && { orders }),
         ...(this.#office && { office: this.#office }),
@@ -269,6 +307,7 @@ export class ClusterList {
       for (const service of new Set([before?.service, changed.contact.service]))
         if (typeof service === 'string') this.#deps.services?.touch(service, change.number);
     }
+    this.sets.onListings(id);
     this.#deps.onListings?.(id, listings);
   }
 
@@ -312,15 +351,19 @@ export class ClusterList {
   }
 
   #onRows(changes: readonly RowChange[]): void {
-    for (const { before, contact } of changes) {
-      if (contact !== undefined) {
-        const change = this.#emit({ type: 'registered', contact: contact.contact });
-        if (before !== undefined) replaced.set(change, before);
-      } else if (before !== undefined) this.#emit({ type: 'ended', contact: before.contact });
-    }
+    // Each change of the directory gets a number, even if a set stays the same: readers of `listedParts` rely on that.
+    for (const change of changes) this.#emitContact(this.sets.onChange(change));
     this.#deps.services?.change(changes, this.#feed.last);
     // A parsed contact takes ten times the memory of its bytes, and few are read.
     for (const { contact } of changes) contact?.forgetParsed();
+  }
+
+  #emitContact({ id, before, contact }: RowChange): void {
+    if (contact !== undefined) {
+      const news = { type: 'registered', contact: contact.contact } as const;
+      const change = this.#emit(this.sets.partial.has(id) ? { ...news, isPartial: true } : news);
+      if (before !== undefined) replaced.set(change, before);
+    } else if (before !== undefined) this.#emit({ type: 'ended', contact: before.contact });
   }
 
   #emit(news: ClusterNews): ClusterChange {

@@ -159,6 +159,7 @@ describe('DNS: a service', () => {
     const index = new NameIndex({
       changes,
       list: () => list,
+      listedParts: (id: string) => list.find((contact) => contact.id === id),
       members: () => [],
       unhealthy: () => [],
     } as never);

@@ -15,6 +15,7 @@ function watched(...queries: ChangeQuery[]) {
     members: () => [],
     eachAsJson: () => Array(50).fill('{}'),
     orders: () => [],
+    partial: [],
   } as unknown as Cluster;
   const broadcast = new Broadcast(cluster, runtime);
   const watchers = queries.map((query) => new Reader(query));

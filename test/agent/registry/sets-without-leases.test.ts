@@ -45,7 +45,7 @@ describe('a set without leases in a cluster', () => {
         for (const isOn of [true, false]) {
           expect((await switchOutage(a, isOn)).status).to.be.below(300);
           await sleep(10_000);
-          expect(c.cluster.get({ name: 'pool' }) === undefined).to.equal(isOn);
+          expect(c.cluster.listedParts({ name: 'pool' }) === undefined).to.equal(isOn);
           for (const agent of [a, b, c]) expect(await read(agent)).to.deep.equal(['a', 'b']);
         }
       }),

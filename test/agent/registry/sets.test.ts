@@ -31,7 +31,7 @@ for (const [name, node] of Object.entries(shipped))
             expect(c.cluster.hosts(idOf('pool'))).to.have.members([a.node.id, b.node.id]);
             await remove(b, 'pool');
             await sleep(10_000);
-            expect(c.cluster.get(idOf('pool'))?.data).to.deep.equal(setOf('x').data);
+            expect(c.cluster.listedParts(idOf('pool'))?.data).to.deep.equal(setOf('x').data);
           },
           { node },
         ),

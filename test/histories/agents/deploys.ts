@@ -163,6 +163,6 @@ export class Deploys {
 
 /** Also if its agent is in maintenance. */
 function versionAt({ cluster }: Machine): number | undefined {
-  const contact = cluster.get(idOf(NAME)) ?? cluster.healthOf(idOf(NAME))?.contact;
+  const contact = cluster.listedParts(idOf(NAME)) ?? cluster.healthOf(idOf(NAME))?.contact;
   return Object(contact?.data).priority;
 }

@@ -46,7 +46,7 @@ async function loseKey(scene: AgentScene, machine: Machine, choose: Choose, valu
   const sent = await putAt(scene, machine, value);
   if (sent === undefined) return;
   const lists = ({ cluster }: Machine) =>
-    (cluster.get(idOf(sent.name))?.data as Data | undefined)?.port === value;
+    (cluster.listedParts(idOf(sent.name))?.data as Data | undefined)?.port === value;
   for (const { slot } of scene.agents.filter(lists)) scene.model.see(slot, value);
   await stop(scene, machine, choose);
   await writes.delete(scene, preferring(choose, choose(scene.agents), sent.name));
@@ -68,8 +68,9 @@ async function loseDisk(scene: AgentScene, machine: Machine, choose: Choose, val
   const id = idOf(sent.name);
   // The backup may also bring back a maintenance of the agent. A standby then serves in place of the name.
   const hasValue = (contact?: { data?: unknown }) => (contact?.data as Data | undefined)?.port === value;
-  const isListed = () => hasValue(machine.cluster.get(id)) || hasValue(machine.cluster.healthOf(id)?.contact);
-  const wasListed = status < 300 && hasValue(machine.cluster.get(id));
+  const isListed = () =>
+    hasValue(machine.cluster.listedParts(id)) || hasValue(machine.cluster.healthOf(id)?.contact);
+  const wasListed = status < 300 && hasValue(machine.cluster.listedParts(id));
   const later = machine.node.id;
   await stop(scene, machine, choose);
   if (choose([false, true])) {

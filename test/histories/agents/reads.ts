@@ -20,6 +20,9 @@ const valuesOf = (contacts: readonly Contact[]) =>
   contacts.flatMap((contact) => portOf(contact) ?? []).sort();
 const textOf = (contacts: Iterable<Contact>) => Array.from(contacts, (one) => JSON.stringify(one)).sort();
 
+/** The list with only the current members' parts of each set. The model knows these. */
+const partsIn = (cluster: Cluster) => cluster.list().flatMap(({ id }) => cluster.listedParts(id) ?? []);
+
 /** The list of each process as a watcher has it. */
 const watched = new WeakMap<Cluster, { readonly contacts: Map<string, Contact>; wrong?: string }>();
 
@@ -54,7 +57,7 @@ export async function checkStep(scene: AgentScene): Promise<void> {
     const { contacts, wrong } = watched.get(cluster) ?? assert.fail();
     assert(wrong === undefined, wrong);
     assert.deepEqual(textOf(contacts.values()), textOf(cluster.list()), `watch and list differ at ${slot}`);
-    for (const contact of cluster.list()) {
+    for (const contact of partsIn(cluster)) {
       const value = portOf(contact);
       if (value === undefined) continue;
       const isOwn = cluster.hosts(contact.id).join() === node.id;
@@ -70,11 +73,11 @@ export async function checkStep(scene: AgentScene): Promise<void> {
 /** What holds some time after the last fault. */
 export async function checkSettled(scene: AgentScene): Promise<void> {
   const { model, running, agents, world } = scene;
-  const list = running[0]?.cluster.list();
+  const list = running[0] && partsIn(running[0].cluster);
   if (list === undefined) return;
   model.converge(agents.map(({ slot }) => slot));
   for (const { slot, cluster } of running)
-    assert.deepEqual(textOf(cluster.list()), textOf(list), `the list of ${slot} differs`);
+    assert.deepEqual(textOf(partsIn(cluster)), textOf(list), `the list of ${slot} differs`);
   for (const key of new Set(model.entries.map(({ key }) => key))) {
     const allowed = model.allowed(key);
     const values = listedValues(scene, key, list);
@@ -138,17 +141,21 @@ async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<vo
   const portsIn = async (url: string, pattern: RegExp) =>
     Array.from(JSON.stringify(await get(url)).matchAll(pattern), ([, port]) => Number(port)).sort();
   for (const service of ['web', 'shop']) {
-    const expected = valuesOf(list.filter((contact) => contact.service === service));
+    const valuesIn = (contacts: readonly Contact[]) =>
+      valuesOf(contacts.filter((contact) => contact.service === service));
+    for (const url of [`/v1/contacts?where=service=${service}`, `/v1/watch?service=${service}&wait=1s`]) {
+      const ports = await portsIn(url, /"port":(1\d{3})\b/g);
+      assert.deepEqual(ports, valuesIn(agent.cluster.list()), `${url} differs at ${agent.slot}`);
+    }
+    const expected = valuesIn(list);
     for (const [url, pattern] of [
-      [`/v1/contacts?where=service=${service}`, /"port":(1\d{3})\b/g],
       [`/v1/services/${service}`, /"port":(1\d{3})\b/g],
-      [`/v1/watch?service=${service}&wait=1s`, /"port":(1\d{3})\b/g],
       [`/v1/health/service/${service}?filter=${NOT_CRITICAL}`, /"Port":(\d+)/g],
       [`/v1/export/prometheus?service=${service}`, /:(\d+)"\]/g],
       [`/v1/export/traefik?service=${service}`, /:(\d+)"/g],
     ] as const)
       assert.deepEqual(await portsIn(url, pattern), expected, `${url} differs at ${agent.slot}`);
-    const listed = valuesOf(agent.cluster.list().filter((contact) => contact.service === service));
+    const listed = valuesIn(partsIn(agent.cluster));
     const { answers } = await dnsOf(agent.agent)(`${service}.service.disgover`, 'SRV');
     assert.deepEqual(answers.map(({ data }) => data.port).sort(), listed, `DNS differs at ${agent.slot}`);
   }
@@ -156,7 +163,7 @@ async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<vo
 }
 
 async function checkFinds(
-  { running, isSet, isGrowing, model }: AgentScene,
+  { running, isSet, isGrowing, model, history }: AgentScene,
   machine: Machine,
   name: string,
 ): Promise<void> {
@@ -167,12 +174,15 @@ async function checkFinds(
     assert([200, 404].includes(status), `${url} answers ${json?.message} at ${slot}`);
     return status === 200 ? json : undefined;
   };
+  const withId = (contacts: readonly Contact[]) => contacts.find((contact) => contact.id === id);
   const finds = {
     find: () => node.find(id),
     'a fresh find': () => node.find(id, { fresh: true }),
     ...(kind === 'agent' && {
       '/v1/contacts': () => get(`/v1/contacts/${id}`),
       '/v1/names': () => get(`/v1/names/${name}`),
+      'the listing': async () => withId((await get('/v1/contacts')).contacts),
+      '/v1/watch': async () => withId((await get('/v1/watch?wait=1s')).changes[0].contacts),
     }),
   };
   if (kind === 'agent' && running.length > 1 && !isSet) {
@@ -191,10 +201,13 @@ async function checkFinds(
     // Holders keep the members of a set without leases after their hosts have gone.
     const wasPut = (member: string) =>
       model.entries.some((one) => one.key === `${name}@${one.slot}` && member === `${one.slot}:${one.value}`);
-    if (isGrowing)
+    if (isGrowing) assert(membersOf(found).every(wasPut), message);
+    // A set whose hosts have all crashed is found until it expires, but is not listed.
+    const hasNoHost = listed === undefined && cluster.healthOf(id) === undefined;
+    // Of an undeclared set, the list has only the members' parts.
+    if (isGrowing && (hasNoHost || history.arbiter === 'nested set'))
       assert(
-        membersOf(listed).every((member) => membersOf(found).includes(member)) &&
-          membersOf(found).every(wasPut),
+        membersOf(listed).every((member) => membersOf(found).includes(member)),
         message,
       );
     else assert.deepEqual(found?.data, listed?.data, message);

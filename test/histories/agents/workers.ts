@@ -90,7 +90,7 @@ export class Workers {
       const mayRemain = isGrowing && !isHealthy && healthy.some((other) => other.agent === agent);
       if (mayRemain || model.agentMaintenance.get(agent.slot) === 'unsure') continue;
       for (const { slot, cluster } of running) {
-        const isListed = membersOf(cluster.get(idOf(NAME))).includes(member);
+        const isListed = membersOf(cluster.listedParts(idOf(NAME))).includes(member);
         assert(isListed === isHealthy, `${slot} ${isListed ? 'lists' : 'lacks'} worker ${member}`);
       }
     }

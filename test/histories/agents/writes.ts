@@ -203,7 +203,7 @@ export const writes = {
       for (const entry of model.hosted(key, machine.slot)) entry.isDropped = true;
       return;
     }
-    const contact = machine.cluster.get(idOf(name));
+    const contact = machine.cluster.listedParts(idOf(name));
     const listed = contact?.data as Data | undefined;
     // Without a merge, this arbiter's set looks like a single registration, which any agent can delete.
     const looksSingle =

@@ -56,7 +56,7 @@ function listOf(cluster: Cluster): NameSource {
     instances: (name) => cluster.services.find(name),
     entity(name) {
       const id = idOfName(name);
-      return id && cluster.get(id);
+      return id && cluster.listedParts(id);
     },
   };
 }

@@ -71,10 +71,12 @@ export class ChangeFilter {
     [before, after]: readonly [string, string],
   ): Promise<Buffer> {
     const orders = cluster.orders();
+    const { partial } = cluster;
     const head = JSON.stringify({
       type: 'all',
       number: cluster.changes.last,
       members: cluster.members(),
+      ...(partial.length > 0 && { partial }),
       ...(this.#types.has('health') && {
         unhealthy: cluster
           .unhealthy()

@@ -71,6 +71,10 @@ export class ExactVersions implements Versions, IdRules {
     return builder.nextOf(previousVersion, builder.read(contact));
   }
 
+  isGrowOnlySet(version: PackedContact): boolean {
+    return this.#node.arbitration.isGrowOnlySet(encodedOf(version));
+  }
+
   outlivesHost(version: PackedContact): boolean {
     return this.#node.arbitration.outlivesHost(encodedOf(version));
   }

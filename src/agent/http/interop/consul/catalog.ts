@@ -168,7 +168,7 @@ export class Catalog {
   /** The listed contact of the id, or else the failing one. */
   #instanceOf(id: ContactId): Instance | undefined {
     const { cluster, registry, node } = this.#deps;
-    const [listed, unhealthy] = [cluster.get(id), cluster.healthOf(id)];
+    const [listed, unhealthy] = [cluster.listedParts(id), cluster.healthOf(id)];
     const contact = listed ?? unhealthy?.contact;
     if (contact === undefined) return undefined;
     const encoded = EncodedContact.from(contact);
