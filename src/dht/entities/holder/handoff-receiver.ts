@@ -45,8 +45,8 @@ export interface HandoffReceiverDeps {
   readonly askHost: (copy: HostCopy) => Promise<Confirmation>;
   /** Asks the host to confirm the copy, but stops waiting after `waitMs`. */
   readonly askHostWithin: (copy: HostCopy, waitMs: number) => Promise<Confirmation>;
-  /** Called for a copy that nobody can confirm, because its host has exited. */
-  readonly onHostExited?: (copy: HostCopy) => void;
+  /** Called for a copy that nobody can confirm, because its host has exited or does not respond. */
+  readonly onHostAbsent?: (copy: HostCopy) => void;
   readonly store: (copy: HostCopy) => void;
 }
 
@@ -179,7 +179,7 @@ export class HandoffReceiver {
     if (host === undefined) return;
     for (const [id, copy] of host.unconfirmedCopies) {
       if (copy.host !== node.id) continue;
-      this.#deps.onHostExited?.(copy);
+      this.#deps.onHostAbsent?.(copy);
       this.#forgetCopy(host, id);
     }
   }
@@ -360,6 +360,8 @@ export class HandoffReceiver {
     const { id } = copy.contact;
     const askedAt = this.#deps.now();
     const confirmation = await this.#deps.askHost(copy);
+    const isAbsent = confirmation.type === 'silent' && !this.#isClosed;
+    if (isAbsent && host.unconfirmedCopies.get(id) === copy) this.#deps.onHostAbsent?.(copy);
     if (mayAnswerLater(confirmation, copy)) {
       host.silentSince ??= askedAt;
       return false;
@@ -367,10 +369,8 @@ export class HandoffReceiver {
     host.silentSince = undefined;
     if (confirmation.type === 'confirmed' && !this.#isClosed) this.#deps.store(copyToStore(confirmation));
     if (host.unconfirmedCopies.get(id) !== copy) return true;
-    const hasExited = confirmation.type === 'silent' && !this.#isClosed;
-    if (hasExited) this.#deps.onHostExited?.(copy);
     this.#forgetCopy(host, id);
-    if (hasExited && !this.#hostsByContactId.has(id)) this.exitedOwners.add(copy);
+    if (isAbsent && !this.#hostsByContactId.has(id)) this.exitedOwners.add(copy);
     return true;
   }
 

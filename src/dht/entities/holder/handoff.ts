@@ -122,7 +122,7 @@ export class Handoff {
       onPossibleMerge: (contact, from) => this.#takeMerge(contact, from),
       askHost: (copy) => this.#deps.hostChecks.ask(copy),
       askHostWithin: (copy, waitMs) => this.#deps.hostChecks.askWithin(copy, waitMs, maxFailureAgeMs),
-      onHostExited: (copy) => this.#setCompletion.onHostExited(copy),
+      onHostAbsent: (copy) => this.#setCompletion.onHostAbsent(copy),
       store: (copy) => this.#storeConfirmed(copy),
     });
   }

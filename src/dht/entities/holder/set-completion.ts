@@ -1,11 +1,12 @@
 // Completes a grow-only set that another holder has handed off.
 //
 // The sender's merge may be abridged, if it runs a release up to 0.7, and `handed-merges.ts` cannot take it while an
-// undeclared arbiter has never merged. So once any host has confirmed its contact, or is known to have exited, the new
-// holder also fetches the set from the other holders.
+// undeclared arbiter has never merged. So once any host has confirmed its contact, or has failed to, the new holder also
+// fetches the set from the other holders.
 //
-// A holder keeps a set only while it has some host's copy. If all hosts have exited, it therefore keeps one of their
-// copies too. Otherwise the set would vanish halfway through a rolling restart, since a find needs half of the holders.
+// A holder keeps a set only while it has some host's copy. It therefore also keeps the copy of an absent host, which has
+// exited or is cut off. Otherwise the set would vanish halfway through a rolling restart, since a find needs half of the
+// holders. And during a partition, new holders would delete it with the last host on their side.
 //
 // Invariant: a copy that no host has confirmed is stored only if a find returns a set that already includes it. So a
 // handoff can neither invent a set nor bring back a deleted one.
@@ -28,9 +29,9 @@ import { reads } from '../find/reads.js';
 export type SetCompletionDeps = Pick<NodeDeps, 'options' | 'self' | 'arbitration' | 'contacts' | 'finder'>;
 
 interface PendingSet {
-  /** Whether a host has confirmed its contact or has exited. Until then, the set is not fetched. */
+  /** Whether a host has confirmed its contact or is absent. Until then, the set is not fetched. */
   isDue: boolean;
-  /** Of the copies whose hosts have exited, the one that expires last. */
+  /** Of the copies whose hosts are absent, the one that expires last. */
   orphan?: HostCopy;
 }
 
@@ -62,14 +63,14 @@ export class SetCompletion {
     if (pending !== undefined) this.#fetchSoon(id, pending);
   }
 
-  /** Called for a handed-off copy whose host has exited. */
-  onHostExited(copy: HostCopy): void {
-    const { arbitration, self } = this.#deps;
+  /** Called for a handed-off copy whose host has exited or does not respond. */
+  onHostAbsent(copy: HostCopy): void {
+    const { arbitration, contacts, self } = this.#deps;
     const { contact } = copy;
     const isSet = this.#setsToFetch.has(contact.id) || arbitration.isKnownToMerge(contact);
     if (!isSet || !arbitration.mayBeSet(contact) || arbitration.isLeasedSet(contact)) return;
     // A node stores no replica that has its own address.
-    if (isHostedAt(copy, self.contact)) return;
+    if (isHostedAt(copy, self.contact) || contacts.held.has(contact)) return;
     const pending = this.#setsToFetch.get(contact.id) ?? { isDue: true };
     if (copy.expiresAt > (pending.orphan?.expiresAt ?? 0)) pending.orphan = copy;
     this.#fetchSoon(contact.id, pending);
