@@ -10,7 +10,7 @@
 // - unconfirmed: neither is known. The write may have arrived, so it stays in effect, and `announcer.ts` keeps sending it.
 //
 // Invariant: a write counts as stored only after a receipt for its own version or a later one. It is remembered while its
-// call runs or it is unconfirmed, so a strict write is also undone if the refusal comes after its call has timed out.
+// call runs or it is unconfirmed, so a write that a refusal undoes is also undone after its call has timed out.
 
 import { DisgoverError, type FaultCode } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -62,7 +62,7 @@ export class Write {
   readonly version: EncodedContact | undefined;
   /** The position that its version had in the log of local changes. */
   readonly change: number | undefined;
-  /** What undoing this write restores. Only a strict `register` is undone. */
+  /** What undoing this write restores. Absent if a refusal leaves it in effect, as it does most writes without `strict`. */
   before: StateBefore | undefined;
   /** Whether a later withdrawal would lose something of it, since it adds elements that should outlast the registration. */
   isAddition = false;
