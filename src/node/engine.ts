@@ -25,6 +25,7 @@ import { Notices } from '../dht/entities/confirm/notices.js';
 import { reannouncePastTombstones } from '../dht/entities/confirm/released.js';
 import { Contacts } from '../dht/entities/contacts/contacts.js';
 import { CacheConflicts } from '../dht/entities/find/cache-conflicts.js';
+import { EarlierReads } from '../dht/entities/find/earlier-reads.js';
 import { Finder } from '../dht/entities/find/find.js';
 import type { ClaimHooks, WatchHooks } from '../dht/entities/hooks.js';
 import { Registrar } from '../dht/entities/registrar/registrar.js';
@@ -152,6 +153,7 @@ export class Engine extends WithOptions {
   readonly confirmer: Confirmer = new Confirmer(this);
   readonly notices: Notices = new Notices(this);
   readonly cacheConflicts: CacheConflicts = new CacheConflicts(this);
+  readonly earlierReads: EarlierReads = new EarlierReads(this);
   readonly finder: Finder = new Finder(this);
   readonly registrar: Registrar = new Registrar(this);
 

@@ -4,6 +4,7 @@ import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { NONCE_BYTES } from '../base/wire/layout.js';
 import type { Hello } from '../base/wire/messages.js';
+import type { EarlierReads } from '../dht/entities/find/earlier-reads.js';
 import type { Handoff } from '../dht/entities/holder/handoff.js';
 import type { Registrar } from '../dht/entities/registrar/registrar.js';
 import type { GroupSize } from '../dht/features/claim/group-size.js';
@@ -44,6 +45,7 @@ export type InboundDeps = ReceiveDeps & {
   readonly registrar: Registrar;
   readonly handoff: Handoff | undefined;
   readonly watches: Watches;
+  readonly earlierReads: EarlierReads;
 };
 
 /** The parts above the sessions are created later, so the handlers read them from `parts`. */
@@ -95,6 +97,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
       deps.registrar.onSessionClosed(session);
       const { peer, isProved, endedBy } = session;
       if (peer !== undefined && isProved && endedBy?.code === 'LINK_LOST') deps.watches.onLinkLost(peer);
+      if (peer !== undefined && session.isGoodbye) deps.earlierReads.onGoodbye(peer);
       extensions.closed(session);
     },
     onRefused: (session, refusal, by) => reports.refused(session.remote, refusal, by),

@@ -50,6 +50,7 @@ export class Finding extends LookupNetwork {
         rivalOf: () => undefined,
         resolve: async (_cached, found) => found,
       },
+      earlierReads: { complete: async (_id, found) => found, has: () => false },
       extensions: new Extensions(() => {}),
       lookupRunner: this.lookupRunner,
       unreachable: this.unreachable,

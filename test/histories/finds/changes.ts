@@ -2,9 +2,10 @@
 
 import { type Choose, some } from '../../support/choose.js';
 import { slowRoundTripsMs } from '../faults.js';
-import { find } from './checks.js';
+import { checkKept, find } from './checks.js';
+import { watch } from './claims.js';
 import type { Fault } from './history.js';
-import { type Action, end, hostsOf, quietestName, registering } from './operations.js';
+import { type Action, end, HOUR_MS, hostsOf, quietestName, registering } from './operations.js';
 import type { FindScene } from './scene.js';
 import { type Machine, type Place, SETTLE_MS } from './timeline.js';
 
@@ -131,6 +132,55 @@ export const changes: Record<Fault, Action> = {
     await scene.sleep(choose([0, 20_000, 240_000]));
     heal();
     scene.note(undefined, 'the partition heals');
+  },
+
+  /** Readers of a set are cut off from all its holders, and one of them adds to it. They read on until after the cut. */
+  async 'add without holders'(scene, choose) {
+    const { timeline } = scene;
+    const name = choose([...scene.registrations])?.name;
+    if (name === undefined) return;
+    const holders = timeline.holdersOf(name, scene.now);
+    const others = timeline.running.filter((one) => !holders.includes(one));
+    const side = some(choose, others, choose([3, 6, 12]));
+    const readers = side.slice(0, 3);
+    if (readers[0] === undefined) return;
+    const read = () =>
+      Promise.all(readers.map((one) => find(scene, one, name, choose([{}, { fresh: true }]))));
+    watch(scene, readers[0], name);
+    await read();
+    scene.note(undefined, `nodes ${slotsOf(side)} are cut off from all others`);
+    const heal = timeline.cut(side, 'both');
+    await scene.sleep(choose([5_000, 40_000, 100_000]));
+    await registering(scene, choose, name)(choose(side) as Machine);
+    for (const waitMs of [0, 40_000]) await scene.sleep(waitMs).then(read);
+    heal();
+    scene.note(undefined, 'the partition heals');
+    for (let round = 0; round < 10; round++) await scene.sleep(2_000).then(read);
+  },
+
+  /** While one host of a set is cut off, the other hosts leave, and the holders restart in turn. */
+  async 'restart while apart'(scene, choose) {
+    const { timeline } = scene;
+    const stayer = choose([...scene.registrations].filter(({ entry }) => entry.ttlMs >= HOUR_MS));
+    if (stayer === undefined) return;
+    const { name, host } = stayer;
+    const holders = timeline.holdersOf(name, scene.now).filter((one) => one !== host);
+    const hosts = hostsOf(scene, name).filter((one) => one !== host);
+    const before = await find(scene, host, name, { fresh: true });
+    scene.note(undefined, `node ${host.slot} is cut off from all others`);
+    const heal = timeline.cut([host], 'both');
+    await scene.sleep(45_000);
+    for (const old of new Set([...holders.slice(0, 4), ...hosts])) {
+      if (timeline.isSeed(old)) continue;
+      await stop(scene, old, 'closes');
+      await join(scene, choose([old, timeline.newPlace()]));
+      await scene.sleep(20_000);
+    }
+    heal();
+    scene.note(undefined, 'the partition heals');
+    await scene.sleep(SETTLE_MS);
+    const finder = choose(timeline.running) as Machine;
+    checkKept(scene, finder, name, before, await find(scene, finder, name, { fresh: true }));
   },
 
   /** A third or half of the nodes close together. These are often the ones that are closest to a name. */

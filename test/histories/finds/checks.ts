@@ -14,7 +14,7 @@ import {
   SLACK_MS,
   type View,
 } from './model.js';
-import type { FindScene, Registration } from './scene.js';
+import type { FindScene, Reading, Registration } from './scene.js';
 import type { Machine } from './timeline.js';
 
 export interface Asked {
@@ -136,6 +136,41 @@ function compare(
   scene.fail(kind, machine, `${text}. Entries: ${entries.map((one) => describe(scene, one)).join(', ')}`);
 }
 
+/** Fails if a set without leases lacks members that it had `before`. */
+export function checkKept(
+  scene: FindScene,
+  machine: Machine,
+  call: string,
+  before: Contact | undefined,
+  after: Contact | undefined,
+): void {
+  const [had = [], has = []] = [before, after].map((contact) => contact && scene.kit.valuesOf(contact));
+  const lost = had.filter((value) => !has.includes(value) && !has.includes(-value));
+  if (scene.kit.rule === 'set' && lost.some((value) => value > 0))
+    scene.fail('set shrinks', machine, `${call} gives ${has}, and has lost ${lost}`);
+}
+
+/** A reader's set only grows, during faults too, while one of its hosts stays and no fault can have destroyed its copies. */
+export function checkGrowth(
+  scene: FindScene,
+  machine: Machine,
+  call: string,
+  last: Reading | undefined,
+  contact: Contact,
+): void {
+  if (last === undefined) return;
+  const had = scene.kit.valuesOf(last.contact);
+  const keepsSet = ({ host, values, from, sureAt, endingAt, ttlMs }: Entry<Machine>) =>
+    sureAt < last.at &&
+    values.every((value) => had.includes(value)) &&
+    Math.min(endingAt, from + ttlMs) > scene.now &&
+    scene.timeline.hasKeptCopies(last.at, host);
+  // An arbiter that declares nothing shows a set only by merging.
+  const isKnownSet = !scene.kit.isCustom || had.length > 1;
+  if (isKnownSet && scene.entriesOf(last.name).some(keepsSet))
+    checkKept(scene, machine, call, last.contact, contact);
+}
+
 /** A call may reject with a `DisgoverError`, but not in a calm network. A find also bears one silent node. */
 export function checkRejection(
   scene: FindScene,
@@ -172,8 +207,12 @@ export async function find(
     if (asked.timeoutMs === undefined) checkRejection(scene, finder, call, from, error);
     return undefined;
   }
-  if (finder.stoppedAt > scene.now)
-    compare(scene, finder, call, scene.entriesOf(name), viewOf(scene, finder, name, from, asked), contact);
+  if (finder.stoppedAt <= scene.now) return contact;
+  compare(scene, finder, call, scene.entriesOf(name), viewOf(scene, finder, name, from, asked), contact);
+  if (contact === undefined) return undefined;
+  const last = scene.readings.findLast((one) => one.machine === finder && one.name === name && one.at < from);
+  checkGrowth(scene, finder, call, last, contact);
+  scene.readings.push({ machine: finder, name, contact, at: scene.now });
   return contact;
 }
 

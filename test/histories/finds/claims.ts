@@ -3,11 +3,11 @@
 
 import type { GivenContact } from '../../../src/index.js';
 import type { Choose } from '../../support/choose.js';
-import { checkClaimed, checkRejection } from './checks.js';
+import { checkClaimed, checkGrowth, checkRejection } from './checks.js';
 import { type DirectoryOperation, names } from './history.js';
 import { isSet } from './model.js';
 import { type Action, end, HOUR_MS, numbers } from './operations.js';
-import type { FindScene, Registration, Watch } from './scene.js';
+import type { FindScene, Reading, Registration, Watch } from './scene.js';
 import type { Machine } from './timeline.js';
 
 function claim(scene: FindScene, choose: Choose, name: string, host: Machine): Promise<void> {
@@ -69,17 +69,25 @@ export const directoryOperations: Record<DirectoryOperation, Action> = {
   watch(scene, choose) {
     const [machine, name] = [choose(scene.timeline.running), choose(names)];
     if (machine === undefined) return;
-    const watch: Watch = { machine, name, from: scene.now, stop: new AbortController() };
     if (choose([false, false, true])) choose([...scene.watches])?.stop.abort();
-    scene.watches.add(watch);
-    scene.note(machine, `watches ${name}`);
-    const read = async () => {
-      for await (const contact of machine.node.watch({ name }, { signal: watch.stop.signal })) {
-        watch.last = { contact };
-        scene.trace(machine, `sees ${name} ${contact && scene.kit.valuesOf(contact)}`);
-      }
-      scene.watches.delete(watch);
-    };
-    read().catch((error) => scene.fail('exception', machine, error.stack));
+    watch(scene, machine, name);
   },
 };
+
+export function watch(scene: FindScene, machine: Machine, name: string): void {
+  const state: Watch = { machine, name, from: scene.now, stop: new AbortController() };
+  scene.watches.add(state);
+  scene.note(machine, `watches ${name}`);
+  const read = async () => {
+    let last: Reading | undefined;
+    for await (const contact of machine.node.watch({ name }, { signal: state.stop.signal })) {
+      state.last = { contact };
+      scene.trace(machine, `sees ${name} ${contact && scene.kit.valuesOf(contact)}`);
+      if (contact === undefined) continue;
+      checkGrowth(scene, machine, `watch ${name}`, last, contact);
+      last = { machine, name, contact, at: scene.now };
+    }
+    scene.watches.delete(state);
+  };
+  read().catch((error) => scene.fail('exception', machine, error.stack));
+}

@@ -32,7 +32,13 @@ export type Operation =
   | 'update copies'
   | 'report nodes';
 export type DirectoryOperation = 'claim' | 'watch';
-export type Fault = keyof typeof changes | 'restart writers' | 'add while apart' | 'close at once';
+export type Fault =
+  | keyof typeof changes
+  | 'restart writers'
+  | 'add while apart'
+  | 'add without holders'
+  | 'restart while apart'
+  | 'close at once';
 export type Kind = Operation | DirectoryOperation | Fault | 'settle';
 
 export interface FindHistory extends History<Kind> {
@@ -200,7 +206,14 @@ function scatteredHistoryOf(seed: number): FindHistory {
     { nodes: 25, k: 4 },
     isLarge ? { nodes: 24, k: 20, replicas: 3 } : { nodes: 40, k: 20 },
   ]);
-  const kinds = weighted({ 'add while apart': 4, 'close at once': 2, join: 1, resize: isLarge ? 0 : 1 });
+  const kinds = weighted({
+    'add while apart': 4,
+    'add without holders': 3,
+    'restart while apart': 2,
+    'close at once': 2,
+    join: 1,
+    resize: isLarge ? 0 : 1,
+  });
   const round = (): PlannedStep<Kind>[] => [
     { kind: choose(kinds), waitMs: 0 },
     { kind: 'settle', waitMs: 0 },

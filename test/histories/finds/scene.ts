@@ -34,6 +34,14 @@ export interface Watch {
   last?: { readonly contact: Contact | undefined };
 }
 
+/** A contact that a find or a watch has given. */
+export interface Reading {
+  readonly machine: Machine;
+  readonly name: string;
+  readonly contact: Contact;
+  readonly at: number;
+}
+
 const JOIN_MS = 5_000;
 
 const nameOf = new Map<string, string>(names.map((name) => [idOf(name), name]));
@@ -47,6 +55,8 @@ export class FindScene extends Scene<FindHistory, Machine> {
   readonly found = new Set<number>();
   /** The results of the finds that were `fresh`, or ran in a calm network. */
   readonly sightings: { readonly values: readonly number[]; readonly at: number }[] = [];
+  /** The contacts that finds have returned. */
+  readonly readings: Reading[] = [];
   /** The `displaced` events that are not yet checked. */
   readonly displacements: { name: string; host: Machine; own: Contact; at: number }[] = [];
   /** The calls that have not ended. */

@@ -46,6 +46,8 @@ export class MixedScene extends FindScene {
     // Up to 0.8, a member answers from its list alone unless the find is `fresh`.
     const readsList = isReleased && this.isMember(machine) && /^find \w+ \{(?!"fresh")/.test(text);
     if (readsList && this.kit.rule === 'set' && /^set (lacks|has lost)/.test(kind)) return;
+    // Up to 0.8, a reader does not remember the sets that it has read.
+    if (isReleased && kind === 'set shrinks') return;
     this.wrong.push({ kind, half: machine === undefined ? 'kept' : this.#halfOf(machine) });
     super.fail(kind, machine, text);
   }

@@ -1,34 +1,7 @@
 import { expect } from 'chai';
-import { gSet } from '../../../arbiters/g-set.js';
 import type { Disgover } from '../../../src/index.js';
-import { positionOf } from '../../histories/owners/facts.js';
-import { SimulatedGroup } from '../../support/simulated-group.js';
-import { namesIn, POOL, partOf } from '../../support/worker-pools.js';
-
-const distanceOf = ({ id }: Disgover) => positionOf(Buffer.from(id, 'base64')) ^ positionOf(POOL.name);
-const sizeAt = async (node: Disgover) => namesIn(await node.find(POOL, { fresh: true })).length;
-
-interface Pool {
-  readonly group: SimulatedGroup;
-  /** The nodes other than the two hosts, closest to the set first. */
-  readonly nodes: Disgover[];
-  /** The two furthest nodes. `keeper` has added 50 workers. */
-  readonly keeper: Disgover;
-  readonly writer: Disgover;
-  sleep(ms: number): Promise<void>;
-}
-
-function withPool(count: number, replicas: number, scenario: (pool: Pool) => Promise<void>) {
-  return new SimulatedGroup(1, { ...gSet({ path: 'workers' }), replicas }).run(async (group) => {
-    const sleep = (ms: number) => group.runtime.sleep(ms);
-    await group.startMany(count);
-    await sleep(40_000);
-    const nodes = group.all.toSorted((a, b) => Number(distanceOf(a) - distanceOf(b)));
-    const [keeper, writer] = nodes.splice(-2) as [Disgover, Disgover];
-    await keeper.register(partOf(0, 50));
-    await scenario({ group, nodes, keeper, writer, sleep });
-  });
-}
+import { POOL, partOf } from '../../support/worker-pools.js';
+import { sizeAt, withPool } from './pool.js';
 
 describe('the holders of a set without leases @slow', function () {
   this.timeout(120_000);
@@ -42,7 +15,7 @@ describe('the holders of a set without leases @slow', function () {
     [30, 20, 1, 100_000, 'closes'],
   ] as const)
     it(`get the elements of a host that ${exit} ${apartMs} ms into a partition (${others + 2} of ${count} nodes, ${replicas} replicas)`, () =>
-      withPool(count, replicas, async ({ group, nodes, keeper, writer, sleep }) => {
+      withPool({ count, replicas }, async ({ group, nodes, keeper, writer, sleep }) => {
         const heal = group.cutOff([keeper, writer, ...nodes.slice(nodes.length - others)]);
         await sleep(apartMs);
         await writer.register(partOf(1, 50));
@@ -56,7 +29,7 @@ describe('the holders of a set without leases @slow', function () {
 
   for (const closing of [3, 6, 12])
     it(`pass the elements of former hosts on when the ${closing} closest nodes close together`, () =>
-      withPool(24, 3, async ({ group, nodes, keeper, writer, sleep }) => {
+      withPool({ count: 24, replicas: 3 }, async ({ group, nodes, keeper, writer, sleep }) => {
         await writer.register(partOf(1, 50));
         await group.take(writer).close();
         await Promise.all(nodes.slice(0, closing).map((node) => group.take(node).close()));
@@ -68,7 +41,7 @@ describe('the holders of a set without leases @slow', function () {
       }));
 
   it('do not get the elements of a deleted set back from former holders', () =>
-    withPool(6, 3, async ({ group, keeper, writer, sleep }) => {
+    withPool({ count: 6, replicas: 3 }, async ({ group, keeper, writer, sleep }) => {
       await writer.register(partOf(1, 50));
       const newcomers: Disgover[] = [];
       for (let i = 0; i < 18; i++) newcomers.push(await group.start(`new-${i}`, ['node-0']));

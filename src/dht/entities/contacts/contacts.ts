@@ -274,7 +274,7 @@ export class Contacts {
   ): EncodedContact {
     const { id } = contact;
     this.#rememberListedOwner(id);
-    if (!this.registrations.has(id)) this.#forgetFormerSet(id);
+    if (!this.registrations.has(id)) this.#forgetFormerSet(contact);
     const previousWinner = this.bestKnownCopy(id);
     // If the new contact has all elements of an undeclared set, only a stored merge still shows that the id is one.
     if (previousWinner?.isMerge && !this.#deps.arbitration.isSet(contact))
@@ -298,10 +298,11 @@ export class Contacts {
   }
 
   /** The merge of an expired set may still be stored or cached. With this node as its host, it would count again. */
-  #forgetFormerSet(id: ContactId): void {
+  #forgetFormerSet(contact: EncodedContact): void {
+    const { id } = contact;
     this.held.dropIfHostless(id);
-    // `register` has just read a set that may be large. For any other set, the holders' responses bring the merge.
-    if (this.cache.get(id)?.isMerge && !this.#deps.arbitration.largeSets.rulesOf(id)) this.cache.delete(id);
+    // `register` has just read a declared set. For any other, the holders' responses bring the merge.
+    if (this.cache.get(id)?.isMerge && !this.#deps.arbitration.isGrowOnlySet(contact)) this.cache.delete(id);
   }
 
   /**

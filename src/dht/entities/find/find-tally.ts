@@ -7,6 +7,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { isDialableWith } from '../../../base/wire/reach.js';
 import { type Copy, isSameHost } from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
+import type { HolderResponse } from './earlier-reads.js';
 import type { HolderCounts } from './verdict.js';
 
 /**
@@ -167,6 +168,13 @@ export class FindTally {
       votes.filter((vote) => vote.contact.equals(contact)).length > votes.length / 2;
     const majority = hasMajority(copy) ? undefined : votes.find(hasMajority);
     return majority !== undefined && (hasSilentParts(copy) || this.#values.excludeEachOther(majority, copy));
+  }
+
+  /** The responses that say what the holders have: their copies that count, and each "not found" that is not in doubt. */
+  get holderResponses(): readonly HolderResponse[] {
+    return [...this.#answers.values()].filter(({ role, copy, doubt }) =>
+      copy === undefined ? doubt === undefined : role !== 'other' && !this.#isOutvotedSet(copy),
+    );
   }
 
   /** The confirmed copies from nodes that are not holders, such as former holders. */

@@ -14,6 +14,7 @@
 //    (`confirm/confirmer.ts`).
 // 4. `verdict.ts` turns the responses into a contact, "not found", an error, or another search.
 // 5. If the cache has a different contact, the arbiter decides between the two (`cache-conflicts.ts`).
+//    A set without leases keeps the elements that earlier finds have returned (`earlier-reads.ts`).
 //
 // Invariant: a search reports "not found" only if enough holders respond without a copy. Otherwise the find
 // rejects. How many are enough depends on the situation (`verdict.ts` has further conditions):
@@ -60,6 +61,7 @@ import { type Copy, isConfirmedSince, unconfirmedCopy } from '../contacts/copy.j
 import type { WatchedValue, WatchHooks } from '../hooks.js';
 import { AnsweredCopies } from './answered-copies.js';
 import type { CacheConflicts } from './cache-conflicts.js';
+import type { EarlierReads } from './earlier-reads.js';
 import { keyOfRead, type Read, type ReadOptions, readForRetry, readOf } from './reads.js';
 import { idMayExistError, Search, type SearchDeps, type SearchLimits } from './search.js';
 import { SingleFlight } from './single-flight.js';
@@ -73,6 +75,7 @@ export interface FinderDeps extends SearchDeps {
   /** Contacts that the application has reported as unreachable. */
   readonly unreachable: Quarantine;
   readonly cacheConflicts: Pick<CacheConflicts, 'isOlderThanKnown' | 'rivalOf' | 'resolve'>;
+  readonly earlierReads: Pick<EarlierReads, 'complete' | 'has'>;
   readonly watchHooks?: WatchHooks;
 }
 
@@ -379,8 +382,10 @@ export class Finder {
       if (verdict.retryKind === 'later') await this.#pauseBeforeRetry(search, limits);
       return this.#search(id, readForRetry(read, verdict.retryKind), { ...limits, timeoutMs: search.leftMs });
     }
-    const value =
+    let value =
       verdict.type === 'found' ? await this.#arbitrateWithCached(verdict.value, read, search) : undefined;
+    if (this.#deps.arbitration.mayMerge(id) && !read.includesAllSilent)
+      value = await this.#withEarlierElements(id, value, read, search);
     // Do not cache the value if our own registration changed during the search.
     if (this.#ownRegistrationStamp(id) !== stampAtStart) return value;
     const result = this.#filterAndCache(id, value, read, search);
@@ -399,6 +404,16 @@ export class Finder {
     const cached = read.includesAllSilent ? undefined : cacheConflicts.rivalOf(found);
     if (cached === undefined) return found;
     return cacheConflicts.resolve(cached, found, Math.min(read.freshness.waitMs, search.leftMs) / 2);
+  }
+
+  #withEarlierElements(
+    id: ContactId,
+    found: Copy | undefined,
+    { freshness }: Read,
+    search: Search,
+  ): Promise<Copy | undefined> {
+    const waitMs = Math.max(0, Math.min(freshness.waitMs, search.leftMs / 2));
+    return this.#deps.earlierReads.complete(id, found, search.holderResponses, { ...freshness, waitMs });
   }
 
   #contextForVerdict(
@@ -454,11 +469,12 @@ export class Finder {
 
   /** The cached copy or, if there is none, our own registration. It must be confirmed at `since` or later. */
   #cachedValue(id: ContactId, since: number): Copy | undefined {
-    const { contacts } = this.#deps;
+    const { contacts, earlierReads } = this.#deps;
     const cached = contacts.cache.get(id);
     if (cached === undefined) {
       // Our own registration is as good as a cache entry if the holders have recently reported no better contact.
-      return contacts.registrations.isUnrivalled(id, since) ? contacts.ownCopy(id) : undefined;
+      const isWhole = contacts.registrations.isUnrivalled(id, since) && !earlierReads.has(id);
+      return isWhole ? contacts.ownCopy(id) : undefined;
     }
     const isCurrent = isConfirmedSince(cached, since) && contacts.screening.staleness(cached) === undefined;
     return isCurrent ? cached : undefined;

@@ -1,0 +1,198 @@
+// Keeps a set without leases from shrinking for this node's finds and watches.
+//
+// Problem: a search may hear other nodes than the last one did. Behind a partition, the nodes that stand in for the holders
+// have only what hosts have announced since. And just after it has healed, the holders lack what the stand-ins have. But a
+// result cannot simply be merged with the last one, because the set may have been deleted, and its name used again.
+//
+// So the node remembers the versions that a search has read, each with its sources: the nodes that returned it. A source's
+// next response replaces its version. If a result lacks elements of a version that is left, the sources are asked. One
+// that has dropped its version shows that the set has ended. Otherwise the elements stay, also if the sources are
+// unresponsive.
+//
+// Invariant: a result lacks elements of an earlier one only if a source has dropped them, or all sources have exited. That
+// holds for as long as a replica can live, and for as many sets as the cache can hold.
+
+import { LRUCache } from 'lru-cache';
+import { provesExit } from '../../../base/evidence.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { isSameJson } from '../../../base/wire/json.js';
+import type { Freshness } from '../../../base/wire/messages.js';
+import { asConfirmed, asMerge, type Copy } from '../contacts/copy.js';
+import type { NodeDeps } from '../deps.js';
+
+export type EarlierReadsDeps = Pick<
+  NodeDeps,
+  'options' | 'alarms' | 'self' | 'arbitration' | 'contacts' | 'findNode'
+>;
+
+/** What a node has told a search. Without a copy, it is sure that it has none. */
+export interface HolderResponse {
+  readonly node: EncodedContact;
+  readonly copy: Copy | undefined;
+}
+
+interface Version {
+  readonly set: Copy;
+  sources: EncodedContact[];
+}
+
+/** What one search has read. */
+interface SetRead {
+  readonly versions: readonly Version[];
+  /** Until then, the sources are not asked again, because unresponsive ones would delay each find. */
+  standsUntil: number;
+}
+
+/** What a source says about its version. `unknown`: it has exited, or is joining or closing. */
+type Testimony = 'mayHave' | 'dropped' | 'unknown';
+
+/** A read outlasts a search only across a partition. Beyond this many, the latest are not remembered. */
+const MAX_READS_OF_SET = 4;
+
+export class EarlierReads {
+  readonly #deps: EarlierReadsDeps;
+  // As in the cache, a version counts as the number of contacts that its bytes would fill.
+  #reads: LRUCache<ContactId, readonly SetRead[]> | undefined;
+
+  constructor(deps: EarlierReadsDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Remembers the responses of a search, and resolves to its result with the elements that it must not lack. Never rejects.
+   * @param freshness Its `waitMs` limits the wait for the sources.
+   */
+  async complete(
+    id: ContactId,
+    found: Copy | undefined,
+    responses: readonly HolderResponse[],
+    freshness: Freshness,
+  ): Promise<Copy | undefined> {
+    const earlier = this.#readsOf(id).filter((read) => !isReplacedBy(responses, read));
+    this.#store(id, [...earlier, ...this.#readOf(responses, found)]);
+    // With `alive`, a set without a responsive host is not found, whatever its elements.
+    if (earlier.length === 0 || (found === undefined && freshness.alive)) return found;
+    const verdicts = await Promise.all(earlier.map((read) => this.#mustAdd(read, found, freshness)));
+    const obsolete = earlier.filter((_, i) => !verdicts[i]);
+    this.#store(
+      id,
+      this.#readsOf(id).filter((read) => !obsolete.includes(read)),
+    );
+    const sets = earlier.flatMap(({ versions }, i) => (verdicts[i] ? versions.map(({ set }) => set) : []));
+    if (sets[0] === undefined) return found;
+    const result = found ?? { ...asConfirmed(sets[0], this.#now), silent: 'host' };
+    const { arbitration } = this.#deps;
+    const contact = sets.reduce((merge, set) => arbitration.decide(set.contact, merge), result.contact);
+    return asMerge({ ...result, contact });
+  }
+
+  /** Whether a find has returned a set for the id, which may have more than this node's own elements. */
+  has(id: ContactId): boolean {
+    return this.#readsOf(id).length > 0;
+  }
+
+  /** The address of a node that has closed may never refuse a connection, and would then look like a partition. */
+  onGoodbye({ id }: EncodedContact): void {
+    for (const reads of this.#reads?.values() ?? [])
+      for (const version of reads.flatMap(({ versions }) => versions))
+        version.sources = version.sources.filter((node) => node.id !== id);
+  }
+
+  get #now(): number {
+    return this.#deps.options.runtime.now();
+  }
+
+  #readsOf(id: ContactId): readonly SetRead[] {
+    const isUnexpired = ({ set }: Version) => set.expiresAt > this.#now;
+    return this.#reads?.get(id)?.filter(({ versions }) => versions.some(isUnexpired)) ?? [];
+  }
+
+  #store(id: ContactId, allReads: readonly SetRead[]): void {
+    if (allReads.length === 0) return void this.#reads?.delete(id);
+    const reads = allReads.slice(0, MAX_READS_OF_SET);
+    const size = reads
+      .flatMap(({ versions }) => versions)
+      .reduce((sum, { set }) => sum + Math.ceil(set.contact.bytes.length / limits.contactBytes), 0);
+    this.#reads ??= new LRUCache({ maxSize: limits.cacheEntries });
+    this.#reads.set(id, reads, { size });
+  }
+
+  /** The read to remember, or none if no response has a set without leases. */
+  #readOf(responses: readonly HolderResponse[], found: Copy | undefined): SetRead[] {
+    const versions: Version[] = [];
+    for (const { node, copy } of responses) {
+      if (copy === undefined || !this.#deps.contacts.values.isGrowOnlySet([copy])) continue;
+      node.keepBytes();
+      const same = versions.find(({ set }) => set.contact.equals(copy.contact));
+      if (same !== undefined) {
+        same.sources.push(node);
+        continue;
+      }
+      // Usually the version is the result, which the cache keeps anyway.
+      const contact = found?.contact.equals(copy.contact) ? found.contact : copy.contact;
+      contact.keepBytes();
+      versions.push({ set: { ...copy, contact }, sources: [node] });
+    }
+    return versions.length === 0 ? [] : [{ versions, standsUntil: -Infinity }];
+  }
+
+  /** Whether the read has elements that the result lacks, and its set has not ended. */
+  async #mustAdd(read: SetRead, found: Copy | undefined, freshness: Freshness): Promise<boolean> {
+    const { versions } = read;
+    if (found !== undefined && !versions.some(({ set }) => this.#wouldGrow(found.contact, set.contact)))
+      return false;
+    if (this.#now < read.standsUntil) return true;
+    const timeIsUp = this.#deps.alarms.sleep(freshness.waitMs).then((): Testimony => 'mayHave');
+    const testimonies = await Promise.all(
+      versions.flatMap(({ set, sources }) =>
+        sources.map((node) => Promise.race([this.#ask(node, set.contact, freshness), timeIsUp])),
+      ),
+    );
+    if (testimonies.includes('dropped') || !testimonies.includes('mayHave')) return false;
+    read.standsUntil = this.#now + limits.cacheMs;
+    return true;
+  }
+
+  async #ask(source: EncodedContact, set: EncodedContact, freshness: Freshness): Promise<Testimony> {
+    const { contacts, self } = this.#deps;
+    const testimonyOf = (current: EncodedContact | undefined) =>
+      current !== undefined && this.#includes(current, set) ? 'mayHave' : 'dropped';
+    if (source.id === self.contact.id)
+      return testimonyOf(contacts.values.arbitrate(contacts.copiesOf(set.id))?.contact);
+    const query = {
+      target: { id: set.idBytes },
+      exactWillDo: true,
+      // The source may wait for hosts, and must still respond in time.
+      freshness: { ...freshness, alive: false, waitMs: Math.floor(freshness.waitMs / 2) },
+      valuesAtHand: () => [set],
+    };
+    try {
+      const { exact, unsure } = await this.#deps.findNode(source, query, {});
+      if (unsure !== undefined) return 'unknown';
+      const isValid =
+        exact?.contact.id === set.id && !contacts.screening.refusalOf(exact.contact, { from: source });
+      return testimonyOf(isValid ? exact.contact : undefined);
+    } catch (error) {
+      return provesExit(error) ? 'unknown' : 'mayHave';
+    }
+  }
+
+  #wouldGrow(found: EncodedContact, set: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    return arbitration.mayBeSet(found) && !arbitration.isLeasedSet(found) && !this.#includes(found, set);
+  }
+
+  /** Only `data` counts. An arbiter may take the other fields from either argument, or raise a counter at each merge. */
+  #includes(set: EncodedContact, part: EncodedContact): boolean {
+    const merged = this.#deps.arbitration.decide(set, part);
+    return merged === set || isSameJson(merged.contact.data, set.contact.data);
+  }
+}
+
+/** Whether one source of each version has responded again. That is the usual case, and needs no merge. */
+function isReplacedBy(responses: readonly HolderResponse[], { versions }: SetRead): boolean {
+  const hasResponded = ({ id }: EncodedContact) => responses.some(({ node }) => node.id === id);
+  return versions.every(({ sources }) => sources.some(hasResponded));
+}
