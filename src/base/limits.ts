@@ -361,8 +361,6 @@ export const limits = Object.freeze({
   /** Changes, and lists of one service, that are kept for slow readers. A slower one gets the whole list. */
   feedChanges: 10_000,
   serviceLists: 64,
-  /** Sets without leases that a member reads from their holders. It shows further ones as partial. */
-  followedSets: 10_000,
   /** Ended services whose last change number is kept. */
   endedServices: 10_000,
   /** Contacts scanned for one page (30 ms). With a selective filter the page may be short. */

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { ContactId } from '../../src/base/id/contact-id.js';
-import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { WholeSets } from '../../src/cluster/list/whole-sets.js';
+import { MAX_FOLLOWED_SETS, WholeSets } from '../../src/cluster/list/whole-sets.js';
 import { idOf } from '../../src/index.js';
 import { VirtualRuntime } from '../../src/testing/index.js';
 
@@ -24,7 +23,7 @@ describe('WholeSets', () => {
       sets.onChange({ id, before, contact });
     };
     await runtime.run(async () => {
-      for (let i = 0; i < limits.followedSets; i++) change(`set-${i}`, 1);
+      for (let i = 0; i < MAX_FOLLOWED_SETS; i++) change(`set-${i}`, 1);
       change('extra', 1);
       await sets.firstReads();
       expect([...sets.partial]).to.deep.equal([idOf('extra')]);

@@ -6,6 +6,7 @@
 
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
 
 export interface SetReadsDeps {
   readonly runtime: () => Runtime;
@@ -21,7 +22,7 @@ const MAX_RUNNING = 4;
 
 export class SetReads {
   readonly #deps: SetReadsDeps;
-  // All sets, in the order of their turns. At most limits.followedSets.
+  // All sets, in the order of their turns. `whole-sets.ts` limits their number.
   readonly #turns = new Set<ContactId>();
   // The sets to read as soon as possible. A subset of #turns.
   readonly #due = new Set<ContactId>();
@@ -69,7 +70,9 @@ export class SetReads {
   }
 
   #awaitTurn(): Timer {
-    const ms = Math.max(MIN_TURN_MS, TURN_MS_PER_MEMBER * this.#deps.memberCount());
+    // A few sets are read no more often than a find's result for them expires.
+    const idleMs = limits.setMs / Math.max(1, this.#turns.size);
+    const ms = Math.max(MIN_TURN_MS, idleMs, TURN_MS_PER_MEMBER * this.#deps.memberCount());
     return this.#deps.runtime().setTimer(ms, () => {
       const [next] = this.#turns;
       this.#timer = undefined;

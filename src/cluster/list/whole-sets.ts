@@ -44,13 +44,14 @@ interface FollowedSet {
   changes: number;
 }
 
+export const MAX_FOLLOWED_SETS = 10_000;
 /** How long a join waits for the first finds. */
 const FIRST_READS_MS = 3_000;
 
 export class WholeSets {
   readonly #deps: WholeSetsDeps;
   readonly #reads: SetReads;
-  // At most limits.followedSets.
+  // At most MAX_FOLLOWED_SETS.
   readonly #sets = new Map<ContactId, FollowedSet>();
   // The sets that no find has returned yet, including those beyond the limit. Bounded by the rows and #sets.
   readonly #partial = new Set<ContactId>();
@@ -132,7 +133,7 @@ export class WholeSets {
 
   /** `undefined` if there is no room for another set. */
   #follow(id: ContactId): FollowedSet | undefined {
-    if (!this.#sets.has(id) && this.#sets.size < limits.followedSets && !this.#isStopped) {
+    if (!this.#sets.has(id) && this.#sets.size < MAX_FOLLOWED_SETS && !this.#isStopped) {
       this.#sets.set(id, { value: undefined, isOnePart: false, witnesses: [], changes: 0 });
       this.#reads.request(id);
     }

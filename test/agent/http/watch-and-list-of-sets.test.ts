@@ -103,13 +103,13 @@ describe('a set without leases in the list', () => {
       const seen = await watch(c);
       const node = await outsider(told);
       await node.register({ name: 'pool', ...partOf('x') });
-      await sleep(3_000);
+      await sleep(6_000);
       expect(await seen()).to.deep.equal(['abx']);
       for (const agent of [a, b]) await remove(agent, 'pool');
       await sleep(10_000);
       expect(await seen()).to.deep.equal(['abx']);
       await node.close();
-      await sleep(3_000);
+      await sleep(6_000);
       expect(await seen()).to.deep.equal(['ended']);
     }),
   );
@@ -165,7 +165,7 @@ describe('a set without leases in the list', () => {
         expect(await marks()).to.deep.equal([true, [idOf('pool')], true]);
         expect(b.cluster.isPartial({ name: 'pool' })).to.equal(false);
         repair();
-        await sleep(2_000);
+        await sleep(6_000);
         expect(await marks()).to.deep.equal([undefined, undefined, undefined]);
       },
       { node: () => growOnly },
@@ -205,7 +205,7 @@ describe('a set without leases in the list', () => {
 
   for (const [count, expected] of [
     [0, 0],
-    [1, 20],
+    [1, 4],
     [100, 20],
   ] as const)
     it(
