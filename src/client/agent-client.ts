@@ -79,6 +79,7 @@ export interface Service<Data = unknown> {
   readonly nearness?: { readonly near: readonly (readonly string[])[]; readonly places: readonly number[] };
 }
 
+type DeregisterOptions = CallOptions & { readonly all?: boolean | undefined };
 type MaintenanceOptions = CallOptions & { readonly reason?: string | undefined };
 
 export interface Members {
@@ -226,12 +227,15 @@ export class AgentClient {
   }
 
   /**
-   * Withdraws a contact, also one that another agent hosts. Resolves to false if there is none.
+   * Withdraws a contact, also one that another agent hosts. Resolves to false if there is none. With `all`, ends every
+   * client of this agent's part of a set.
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` if a program hosts it with the library.
    */
-  async deregister(id: IdInput, call: CallOptions = {}): Promise<boolean> {
-    warnOfOptions('deregister', call);
-    return this.#isFound(id, `contacts/${segment(id)}`, { ...call, method: 'DELETE' });
+  async deregister(id: IdInput, options: DeregisterOptions = {}): Promise<boolean> {
+    warnOfOptions('deregister', options, 'all');
+    const { all, ...call } = options;
+    const query = { all: all || undefined };
+    return this.#isFound(id, `contacts/${segment(id)}`, { ...call, method: 'DELETE', query });
   }
 
   /**

@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect } from 'chai';
+import { gSet } from '../../arbiters/g-set.js';
 import type { Agent } from '../../src/agent/index.js';
 import { transportText } from '../../src/cli/output/contact-text.js';
 import { AgentClient } from '../../src/client/index.js';
@@ -26,8 +27,8 @@ describe('disgover beside an agent', () => {
   let seed: string;
   const agents: Agent[] = [];
   /** Starts the agent that the commands ask from now on. */
-  const start = async (seeds: readonly string[] = []) => {
-    const agent = await startBeside(undefined, { node: { seeds } });
+  const start = async (seeds: readonly string[] = [], options = {}) => {
+    const agent = await startBeside(undefined, { node: { seeds, ...options } });
     agents.push(agent);
     url = agent.http;
     seed = transportText(agent.node.contact.transport);
@@ -67,6 +68,18 @@ describe('disgover beside an agent', () => {
     expect(await json('find', '--name', 'a')).to.deep.include({ data: 7 });
     expect((await ask('deregister', '--name', 'a')).stdout).to.equal('withdrawn YQ== ("a")\n');
     expect((await ask('find', '--name', 'a')).code).to.equal(1);
+  });
+
+  it('ends the clients of a set that have handles only with `deregister --all`', async () => {
+    await start([], gSet({ path: 'workers' }));
+    const client = new AgentClient({ url });
+    await client.put({ name: 'pool', data: { workers: ['ada'] } });
+    const registration = await client.register({ name: 'pool', data: { workers: ['grace'] } });
+    const codes: unknown[] = [];
+    for (const flags of [[], [], ['--all'], ['--all']])
+      codes.push((await ask('deregister', '--name', 'pool', ...flags)).code);
+    await registration.release();
+    expect(codes).to.deep.equal([0, 1, 0, 1]);
   });
 
   it('exits with 77 when a later registration supersedes its own, and keeps the later one', async () => {

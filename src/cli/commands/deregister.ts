@@ -12,6 +12,7 @@ import { askOnlyAgent } from '../requests/question.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
+  readonly all?: boolean;
 }
 
 export function define(command: Command, context: Context): void {
@@ -20,12 +21,13 @@ export function define(command: Command, context: Context): void {
       'Withdraws the contact of an id or a name. Exits with 1 if there is none, and with 77 if a program hosts it with the library. A client that renews the contact will register it again.',
     )
     .argument('[id]', 'canonical base64; for a name see --name')
-    .addOption(nameFlag());
-  addAgentFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
+    .addOption(nameFlag())
+    .option('--all', "of a set: end all clients of this agent's part, also those that renew it");
+  addAgentFlags(command).action(async (id: string | undefined, { name, all, ...flags }: Flags) => {
     const target = targetOf(id, name);
     await askOnlyAgent(flags, context, async (agent, call) => {
       // As bytes, the id causes no warning of the client. This command explains a miss itself.
-      if (!(await agent.deregister(bytesOfContactId(target), call)))
+      if (!(await agent.deregister(bytesOfContactId(target), { ...call, all })))
         throw notFound(target, await missAtAgent(agent, target, call));
     });
     context.output.result({ id: target }, () => [`withdrawn ${idText(target)}`]);
