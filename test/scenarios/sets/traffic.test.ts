@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
+import { joinCluster } from '../../../src/cluster/index.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { namesIn, POOL, partOf, workersOf } from '../../support/worker-pools.js';
 
@@ -52,6 +53,14 @@ describe('the traffic of a set', () => {
       const bytesBefore = group.network.counts.bytes;
       expect(await reader.find(POOL, { fresh: true })).to.deep.equal(first);
       expect(group.network.counts.bytes - bytesBefore).to.be.below(JSON.stringify(first).length);
+    }));
+
+  it('does not include the set when a member reads an addition that gossip has brought', () =>
+    withPool(40, false, async (group) => {
+      for (const node of group.all) await joinCluster(node);
+      await group.runtime.sleep(30_000);
+      // Four members are no holders, and the set has 13 kB.
+      expect(await kBOf(group, () => addWorker(group, 0))).to.be.below(90);
     }));
 
   it('includes a changed set once for each watcher that is no holder', () =>
