@@ -4,7 +4,8 @@
 //
 // So from the time that a live member has a part, the set is followed: its value for readers is the merge of the parts
 // that have been listed with what finds return. `set-reads.ts` schedules these finds. The set ends when no part is listed
-// and a find returns nothing. A set that is just one member's part ends with that part, like any contact.
+// and a find returns nothing. With other arbiters than those of large sets, one member's contact may describe one server. It
+// ends with that part, like any contact.
 //
 // Invariant: the value only grows while the set lives, and is marked as partial until a find has succeeded.
 //
@@ -94,7 +95,8 @@ export class WholeSets {
     const { id, contact: listed } = change;
     const known = this.get(id);
     const before = known ?? change.before;
-    const isSet = listed === undefined ? known !== undefined && !this.#endsAtOnce(id) : this.#isSet(listed);
+    const isSet =
+      listed === undefined ? known !== undefined && !this.#endsAtOnce(id, known) : this.#isSet(listed);
     if (!isSet) {
       this.#forget(id);
       return known === undefined ? change : { id, before, contact: listed };
@@ -125,10 +127,8 @@ export class WholeSets {
   }
 
   /** Whether a set that has lost its last listed part ends without a find. */
-  #endsAtOnce(id: ContactId): boolean {
-    const { versions } = this.#deps.host();
-    const isKeptByHost = this.#liveRows(id).some((row) => versions.outlivesHost(row));
-    return this.#sets.get(id)?.isOnePart === true && !isKeptByHost;
+  #endsAtOnce(id: ContactId, value: EncodedContact): boolean {
+    return this.#sets.get(id)?.isOnePart === true && !this.#deps.host().versions.outlivesHost(value);
   }
 
   /** `undefined` if there is no room for another set. */
@@ -173,15 +173,10 @@ export class WholeSets {
     shown?.forgetParsed();
   }
 
-  /** A live member's part shows that the set has a host. Without one, a host must respond, as for `node.watch`. */
-  async #find(id: ContactId): Promise<Contact | undefined> {
+  /** A listed part shows that the set has a host. Without one, the holders must ask its hosts. */
+  #find(id: ContactId): Promise<Contact | undefined> {
     const { directory, find } = this.#deps;
-    if (directory.find(id) !== undefined) return find(id, { fresh: true, maxAgeMs: limits.cacheMs });
-    // Only a find without `alive` clears a deleted set from the node's cache, where our earlier finds have put it.
-    const held = await find(id, { fresh: true });
-    return held === undefined || this.#liveRows(id).length > 0
-      ? held
-      : find(id, { fresh: true, alive: true });
+    return find(id, { fresh: true, maxAgeMs: directory.find(id) === undefined ? 0 : limits.cacheMs });
   }
 
   #setValue(id: ContactId, set: FollowedSet, value: EncodedContact | undefined): void {

@@ -115,6 +115,39 @@ describe('a set without leases in the list', () => {
   );
 
   it(
+    'neither ends nor shrinks while its only host is out of reach',
+    withParts(async ({ world, a, b, c, sleep }) => {
+      const seen = await watch(c);
+      await remove(b, 'pool');
+      world.partition([a], [b, c]);
+      await sleep(90_000);
+      await put(b, 'pool', partOf('n'));
+      await sleep(6_000);
+      expect(await seen()).to.deep.equal(['ab', 'abn']);
+    }),
+  );
+
+  it(
+    'stays with a host outside the cluster if a member adds to it and leaves at once',
+    story(
+      async (told) => {
+        const node = await outsider(told);
+        await node.register({ name: 'pool', ...partOf('x') });
+        const repair = failFinds(told.c);
+        await put(told.a, 'pool', partOf('a'));
+        await told.sleep(500);
+        await remove(told.a, 'pool');
+        await told.sleep(500);
+        repair();
+        await told.sleep(6_000);
+        expect(await listed(told.c)).to.equal('ax');
+        await node.close();
+      },
+      { node: () => growOnly },
+    ),
+  );
+
+  it(
     'starts empty when its name is used again',
     withParts(async ({ a, b, c, sleep }) => {
       const seen = await watch(c);
