@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
+import { joinCluster } from '../../src/cluster/index.js';
 import type { Contact } from '../../src/index.js';
 import { AgentMachines } from '../support/agent-machines.js';
 import { Clusters } from '../support/clusters.js';
@@ -59,6 +60,21 @@ describe('a set without leases in a cluster', () => {
       );
       expect([...new Set(await Promise.all(finds))]).to.have.members([4, 'ERR_LOOKUP_TIMEOUT']);
     }));
+
+  for (const count of [3, 10])
+    it(`stays whole for its only host while that is cut off from ${count - 1} others`, () =>
+      new SimulatedGroup(1, { ...growOnly, replicas: 3 }).run(async (group) => {
+        await group.startMany(count);
+        for (const node of group.all) await joinCluster(node);
+        const [host, job] = [group.get('node-1'), await group.start('job', ['node-0'])];
+        await host.register(partOf(0, 1));
+        if (count > 3) await job.register(partOf(1, 1));
+        await group.take(job).close();
+        await group.runtime.sleep(20_000);
+        group.cutOff(host);
+        await group.runtime.sleep(90_000);
+        expect(namesIn(await host.find(POOL, { maxAgeMs: 0 }))).to.have.length(count > 3 ? 2 : 1);
+      }));
 
   it('does not make finds of other listed contacts ask the network', () =>
     new SimulatedGroup(1, growOnly).run(async (group) => {

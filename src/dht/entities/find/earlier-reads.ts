@@ -88,9 +88,9 @@ export class EarlierReads {
     return asMerge({ ...result, contact });
   }
 
-  /** Whether a find has returned a set for the id, which may have more than this node's own elements. */
-  has(id: ContactId): boolean {
-    return this.#readsOf(id).length > 0;
+  /** The remembered versions of the id's set, which may have more than this node's own copies. */
+  versionsOf(id: ContactId): readonly Copy[] {
+    return this.#readsOf(id).flatMap(({ versions }) => versions.map(({ set }) => asMerge(set)));
   }
 
   /** The address of a node that has closed may never refuse a connection, and would then look like a partition. */

@@ -75,7 +75,7 @@ export interface FinderDeps extends SearchDeps {
   /** Contacts that the application has reported as unreachable. */
   readonly unreachable: Quarantine;
   readonly cacheConflicts: Pick<CacheConflicts, 'isOlderThanKnown' | 'rivalOf' | 'resolve'>;
-  readonly earlierReads: Pick<EarlierReads, 'complete' | 'has'>;
+  readonly earlierReads: Pick<EarlierReads, 'complete' | 'versionsOf'>;
   readonly watchHooks?: WatchHooks;
 }
 
@@ -170,11 +170,14 @@ export class Finder {
     return this.findCopy(id, { ...options, fresh: true, alive: false, onAnswer: undefined, timeoutMs });
   }
 
-  /** This node's own copy of a listed set, if it is a holder and so has all elements. */
+  /** This node's own copy of a listed set, if it is a holder and so has all elements. A set's only host has no replica of it. */
   #heldSet(id: ContactId): Copy | undefined {
-    const { contacts, routing } = this.#deps;
-    const isHolder = contacts.held.copiesOf(id).length > 0 && !routing.isTooFarToHold(keyOfId(id));
-    return isHolder && this.#isPartOfSet(this.#listedContact(id)) ? contacts.bestKnownCopy(id) : undefined;
+    const { contacts, routing, earlierReads } = this.#deps;
+    if (routing.isTooFarToHold(keyOfId(id)) || !this.#isPartOfSet(this.#listedContact(id))) return undefined;
+    // A node that is cut off may only seem to be a holder, because it has lost the closer nodes.
+    const earlier = earlierReads.versionsOf(id);
+    const hasWholeSet = contacts.held.copiesOf(id).length + earlier.length > 0;
+    return hasWholeSet ? contacts.values.arbitrate([...contacts.copiesOf(id), ...earlier]) : undefined;
   }
 
   /**
@@ -473,7 +476,8 @@ export class Finder {
     const cached = contacts.cache.get(id);
     if (cached === undefined) {
       // Our own registration is as good as a cache entry if the holders have recently reported no better contact.
-      const isWhole = contacts.registrations.isUnrivalled(id, since) && !earlierReads.has(id);
+      const isWhole =
+        contacts.registrations.isUnrivalled(id, since) && earlierReads.versionsOf(id).length === 0;
       return isWhole ? contacts.ownCopy(id) : undefined;
     }
     const isCurrent = isConfirmedSince(cached, since) && contacts.screening.staleness(cached) === undefined;
