@@ -162,3 +162,21 @@ describe('a custom arbiter with largeSetAt', () => {
         .with.property('code', 'ERR_BAD_OPTION');
   });
 });
+
+describe('a custom set whose largeSetAt is mistyped', () => {
+  it('names that option when it is full', () => {
+    const arbiter = withSets((a: Contact | undefined, b: Contact) => mergeWorkers(a, b), isPool, {
+      largeSetAt: 'data.wrokers',
+    });
+    return new SimulatedGroup(1, { arbiter, strict: true }).run(async (group) => {
+      await group.startMany(3);
+      await group.get('node-0').register(partOf(0, 40));
+      const error = await group
+        .get('node-1')
+        .register(partOf(1, 40))
+        .catch((reason) => reason);
+      expect(error.code).to.equal('ERR_SET_FULL');
+      expect(error.message).to.include('check largeSetAt');
+    });
+  });
+});

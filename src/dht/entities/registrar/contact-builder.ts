@@ -40,7 +40,7 @@ const FIELDS_WITHOUT_ID = [
 
 const DROPPED_UPDATE =
   "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
-  'leave out any old version, or unregister(id) first, as for a lower rank. A set without leases only grows';
+  'leave out any old version, or unregister(id) first, as for a lower rank. But a set without leases only grows, and ends with its last host';
 
 export class ContactBuilder {
   readonly #deps: RegistrarDeps;

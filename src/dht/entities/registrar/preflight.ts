@@ -82,11 +82,12 @@ export class Preflight {
     const set = contacts.knownSet(version.id, foundSet);
     const mismatch = set && arbitration.mismatchOf(set, version);
     if (mismatch !== undefined) return new Refusal('BAD_CONTACT', mismatch);
-    if (set !== undefined && !this.#hasRoom(set, version))
-      return new Refusal(
-        'SET_FULL',
-        'the set has no room for the new elements: split it among several names',
-      );
+    if (set !== undefined && !this.#hasRoom(set, version)) {
+      const remedy = custom?.excessOf(set.contact)
+        ? `much of it is outside ${custom.paths}, so check largeSetAt`
+        : 'split it among several names';
+      return new Refusal('SET_FULL', `the set has no room for the new elements: ${remedy}`);
+    }
     if (version.isLarge || (previous !== undefined && !this.#fitsInPart(previous, version)))
       return new Refusal(
         'SET_FULL',
