@@ -6,12 +6,14 @@
 // Invariant: for as long as a holder may have an ended part, the store has it too, as a record whose lease is over. It
 // replaces the living record in one write. Each start withdraws such a record instead of restoring it, also a start of an
 // earlier release.
+//
+// A part that has expired in maintenance keeps that mode for the next part, as long as any other registration would.
 
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { ContactId, Runtime, Timer } from '../../index.js';
-import type { RegistrationRecord } from './record.js';
+import { LAPSED_MS, type RegistrationRecord } from './record.js';
 
 const MAX_ENDED_PARTS = 10_000;
 /** No grace period renews a lapsed lease. */
@@ -35,11 +37,11 @@ export class EndedParts {
 
   add(part: RegistrationRecord, hadAnonymousClient: boolean | undefined): void {
     const now = wallClock(this.#runtime);
-    const { contact, stamp, handle, digest, filled, isStandby, endedAt = now } = part;
-    const terms = { contact, stamp, handle, digest, filled, isStandby };
+    const { contact, stamp, handle, digest, filled, isStandby, maintenance, endedAt = now } = part;
+    const terms = { contact, stamp, handle, digest, filled, isStandby, maintenance };
     const record = { ...terms, ...LEASE_IS_OVER, endedAt: Math.min(endedAt, now), hadAnonymousClient };
     this.delete(contact.id);
-    const leftMs = Math.max(0, record.endedAt + limits.registrationMs - now);
+    const leftMs = Math.max(0, record.endedAt + (maintenance ? LAPSED_MS : limits.registrationMs) - now);
     const timer = this.#runtime.setTimer(leftMs, () => {
       this.#parts.delete(contact.id);
       this.#onForgotten(contact.id);

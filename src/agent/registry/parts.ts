@@ -8,7 +8,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJsonWithout } from '../../base/wire/json.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { contains } from '../../dht/entities/registrar/contact-match.js';
-import { type Contact, DisgoverError } from '../../index.js';
+import { type Contact, type ContactId, DisgoverError } from '../../index.js';
 import { contributorsOf, type Sharing } from './clients.js';
 import { type Given, nextVersion, versionAfter } from './contact-versions.js';
 import type { Handle } from './handle.js';
@@ -49,6 +49,25 @@ export class Parts {
     // The list lacks former hosts, and those outside the cluster.
     const known = this.#rows.host.versions.rival(contact.id, false);
     return known !== undefined && this.#rivals.areParts(contact, EncodedContact.from(known));
+  }
+
+  isGrowOnlyPart(record: RegistrationRecord): boolean {
+    return this.mayBeGrowOnly(record.contact.contact) && this.isPart(record);
+  }
+
+  /** For an id without a record: the part of a set without leases that is not withdrawn yet (see handovers.ts). */
+  stillHosted(id: ContactId): EncodedContact | undefined {
+    const own = this.#rows.host.versions.own(id) as EncodedContact | undefined;
+    return own && this.mayBeGrowOnly(own.contact) && this.#rivals.isPart(own) ? own : undefined;
+  }
+
+  /** A new part takes over the elements of one that is still hosted. @throws DisgoverError `ERR_SET_FULL`. */
+  withStillHosted(first: EncodedContact): EncodedContact {
+    const ended = this.stillHosted(first.id);
+    if (ended === undefined || !this.mayBeGrowOnly(first.contact)) return first;
+    const part = this.#rivals.decide(ended, first);
+    if (isOverfull(part, first)) throw partFullError();
+    return part;
   }
 
   /** Whether a custom arbiter declares that the contact is no set. The shipped ones merge such a contact into a set. */

@@ -327,7 +327,9 @@ export class Puts {
     // A contact that moves here brings its maintenance along. Promoting this agent's own standby is not a move.
     const mayBeMove = before === undefined || (before.isStandby && before.digest !== digest);
     const maintenance =
-      options.maintenance ?? (mayBeMove ? this.#rivals.maintenanceOf(given, ended) : undefined);
+      options.maintenance ??
+      this.#records.endedInMaintenance(id)?.maintenance ??
+      (mayBeMove ? this.#rivals.maintenanceOf(given, ended) : undefined);
     const answer = contact.contact;
     const record = (await this.#records.apply(
       id,
@@ -418,7 +420,7 @@ export class Puts {
     const listed = hasStandby ? this.#deps.rows.directory.find(given.id) : undefined;
     const next = nextVersion(host, listed ? withoutCopiedVersion(host, given, listed.contact) : given);
     host.versions.check(next, foundSet);
-    if (before === undefined) return next;
+    if (before === undefined) return this.#deps.parts.withStillHosted(next);
     // A put replaces its client's elements of a set with leases, also if it has no set any more.
     if (host.isPart(next.contact) || host.isPart(before.contact.contact))
       return this.#deps.parts.withOthers(

@@ -10,6 +10,7 @@ import { addressOf } from '../../cluster/member.js';
 import { bytesOfContactId, type Contact, type ContactId, type Disgover } from '../../index.js';
 import type { Store } from '../store/store.js';
 import { versionAfter } from './contact-versions.js';
+import { Handovers } from './handovers.js';
 import type { Parts } from './parts.js';
 import type { RecordEvent, RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
@@ -44,11 +45,13 @@ export class Reconciler {
   // Failing parts whose set is being read, or has turned out to have elements of other hosts.
   readonly #failingParts = new WeakMap<EncodedContact, 'reading' | 'needed'>();
   readonly #stopped = new AbortController();
+  readonly #handovers: Handovers;
   #isPublishing = false;
   #isReviewDue = false;
 
   constructor(deps: ReconcilerDeps) {
     this.#deps = deps;
+    this.#handovers = new Handovers(deps, this.#stopped.signal);
     deps.rows.host.registrations.onChange((change) => this.#onRegistration(change));
     deps.store.onRecovered(() => {
       for (const id of this.#unrevised) this.review(id);
@@ -67,8 +70,10 @@ export class Reconciler {
     const { versions } = rows.host;
     const record = records.get(id);
     if (this.#stopped.signal.aborted) return;
-    if (record === undefined || !this.#belongsInDht(record)) {
-      if (record && !record.isStandby && this.#deps.parts.mayBeGrowOnly(record.contact.contact))
+    if (record === undefined) return this.#onEnded(id, cause);
+    this.#handovers.cancel(id);
+    if (!this.#belongsInDht(record)) {
+      if (!record.isStandby && this.#deps.parts.mayBeGrowOnly(record.contact.contact))
         return void this.#withdrawUnlessNeeded(record, cause);
       return this.#withdraw(id);
     }
@@ -100,7 +105,7 @@ export class Reconciler {
    * nothing if none is under way.
    */
   withdrawn(id: ContactId): Promise<unknown> | undefined {
-    const isDone = () => !this.#withdrawing.has(id);
+    const isDone = () => !this.#withdrawing.has(id) && !this.#handovers.isAboutToEnd(id);
     return isDone() ? undefined : this.#deps.rivals.until(isDone, HOST_MS);
   }
 
@@ -151,6 +156,12 @@ export class Reconciler {
     for (const record of records.all())
       if (parts.isPart(record) && parts.mayBeGrowOnly(record.contact.contact))
         rows.host.versions.keepAtClose(record.contact.id);
+  }
+
+  #onEnded(id: ContactId, cause: RecordEvent['type']): void {
+    const part = cause === 'superseded' ? undefined : this.#deps.parts.stillHosted(id);
+    if (part === undefined) this.#withdraw(id);
+    else this.#handovers.begin(part, () => this.#withdraw(id));
   }
 
   #withdraw(id: ContactId): void {

@@ -1,6 +1,7 @@
 // The records of this agent. Each event goes through `transition`; its result is stored, then published.
 
 import { nameOf } from '../../base/id/name.js';
+import { limits } from '../../base/limits.js';
 import { Queues } from '../../base/runtime/queues.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { Health } from '../../cluster/directory/row-state.js';
@@ -161,6 +162,19 @@ export class Records {
     return next.record;
   }
 
+  /** The ended part of the id, if it keeps a maintenance for the next one. */
+  endedInMaintenance(id: ContactId): RegistrationRecord | undefined {
+    const ended = this.get(id) ? undefined : this.#endedParts.get(id);
+    return ended?.maintenance && ended;
+  }
+
+  /** Ends the maintenance of an ended part. Only tasks may call it. @throws as `apply`. */
+  async forgetMaintenance(ended: RegistrationRecord): Promise<void> {
+    const record = { ...ended, maintenance: undefined };
+    await this.#save(record.contact.id, record);
+    if (!this.#isClosed) this.#endedParts.add(record, record.hadAnonymousClient);
+  }
+
   /** Drops a record that has lost to a tombstone or a rival. `why` follows its name in the log. */
   async drop(record: RegistrationRecord, why: string): Promise<void> {
     this.#log('info', record, why);
@@ -190,9 +204,11 @@ export class Records {
     if (checksOf(record)?.some(({ check }) => check.ttl === undefined))
       this.#firstProbeAt = Math.max(this.#firstProbeAt + FIRST_PROBES_APART_MS, runtime.now());
     const probeMs = Math.max(0, this.#firstProbeAt - runtime.now());
+    // The end of a part may delete a set that its clients cannot bring back. Holders keep it for a part's lifetime.
+    const keptMs = this.#deps.parts.isGrowOnlyPart(record) ? limits.registrationMs : 0;
     const next = this.#transition(record, {
       type: 'restored',
-      excusedMs,
+      excusedMs: Math.max(excusedMs, keptMs),
       excusedReportMs,
       isInGrace,
       probeMs,
@@ -238,6 +254,10 @@ export class Records {
   #transition(before: RegistrationRecord | undefined, event: PartEvent): PartTransition {
     const now = wallClock(this.#deps.runtime);
     const next = this.#withAnonymousClientsNoted(before, partTransition(before, event, now));
+    // A lapsed record would keep its set alive. The ended part keeps the maintenance instead.
+    const isLapsed = next.record && clientsOf(next.record).every((client) => client.isLapsed);
+    if (isLapsed && this.#deps.parts.isGrowOnlyPart(next.record))
+      return { record: undefined, store: next.store ?? 'later' };
     if (next.record?.clients === undefined || event.type === 'revised') return next;
     const record = this.#deps.parts.updated(before, next.record);
     return record === next.record ? next : { ...next, record, store: next.store ?? 'later' };
@@ -260,7 +280,11 @@ export class Records {
     if (!this.#deps.parts.isPart(record)) return;
     // Anonymous clients that end the part with their own delete have no late one to send.
     const isAnonymous = clientsOf(record).some(({ hasOwnHandle }) => !hasOwnHandle);
-    this.#endedParts.add(record, isAnonymous ? cause !== 'delete' : record.hadAnonymousClient);
+    const maintenance = cause === 'lease end' || cause === 'restored' ? record.maintenance : undefined;
+    this.#endedParts.add(
+      { ...record, maintenance },
+      isAnonymous ? cause !== 'delete' : record.hadAnonymousClient,
+    );
   }
 
   async #save(

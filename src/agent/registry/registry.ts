@@ -328,6 +328,7 @@ export class Registry implements RowListener {
   ): Promise<boolean> {
     const maintenance = reason === undefined ? undefined : unhealthy('maintenance', reason);
     if (await this.#change(id, { type: 'maintenance', maintenance }, options)) return true;
+    if (maintenance === undefined && (await this.#forgetMaintenance(id, options))) return true;
     const others = this.#rivals.all(id);
     const other = others.find(isLiving) ?? others[0];
     if (other === undefined) return false;
@@ -346,6 +347,8 @@ export class Registry implements RowListener {
   async delete(id: ContactId, given: DeleteOptions = {}): Promise<boolean> {
     const reading = this.#withWholeSet(id, given);
     const options = reading ? await reading : given;
+    const mayForget = options.handle === undefined && this.#records.endedInMaintenance(id);
+    if (mayForget && (await this.#forgetMaintenance(id, options))) return true;
     const deleting =
       options.handle === undefined ? this.#deletes.delete(id, options) : this.release(id, options);
     const isDeleted = await deleting;
@@ -391,6 +394,18 @@ export class Registry implements RowListener {
     this.#reconciler.stop();
     await this.#records.close();
     if (mayReturn) this.#reconciler.keepPartsAtClose();
+  }
+
+  /** Resolves to false unless a part of a set has expired in maintenance. */
+  #forgetMaintenance(id: ContactId, options: WriteOptions): Promise<boolean> {
+    return this.#order.run(id, async () => {
+      const ended = this.#records.endedInMaintenance(id);
+      if (ended === undefined) return false;
+      options.authorize?.(ended.contact.contact);
+      this.#preconditions.check(id, options);
+      await this.#records.forgetMaintenance(ended);
+      return true;
+    });
   }
 
   /** A condition may name a set as the client has found it. Returns nothing if the write need not wait for a read. */

@@ -203,6 +203,8 @@ export interface Versions {
   isOvertaken(id: ContactId): boolean;
   /** Registers exactly this version. `onAnnounced` runs when the holders have answered. */
   publish(contact: PackedContact, onAnnounced?: () => void): void;
+  /** Sends the registered version to its holders again. `onDone` runs when they have answered, or the send is aborted. */
+  announce(id: ContactId, onDone: () => void): void;
   /** Makes the registered version current again on this node after its rival has ended. Sends nothing. */
   reinstate(id: ContactId): void;
   /** Ends the registration at once, and notifies the holders in the background. `onSent` runs when they have answered. */

@@ -110,6 +110,82 @@ for (const [name, node] of Object.entries(arbiters))
         });
   });
 
+for (const name of ['gSet', 'a declared set'])
+  describe(`the clients of ${name}`, () => {
+    const node = arbiters[name] as Arbiter;
+    const fact = (title: string, tell: (told: Story) => Promise<void>) => it(title, story(tell, { node }));
+
+    for (const how of ['close', 'kill'] as const)
+      fact(`get one more ttl if their agent was down for longer after a ${how}`, async (told) => {
+        const { a, sleep } = told;
+        await leaveToLastHost(told, { ttl: 10 });
+        await a.stop(how);
+        await sleep(120_000);
+        await a.start();
+        await sleep(5_000);
+        await expectEverywhere(told, 'a,b');
+        await sleep(10_000);
+        await expectEverywhere(told, NOT_FOUND);
+      });
+
+    fact('expire in maintenance, and leave only the mode behind', async (told) => {
+      const { world, a, sleep } = told;
+      await leaveToLastHost(told, { ttl: 10 });
+      await a.ask('PUT', `${PATH}/maintenance`);
+      await sleep(15_000);
+      await expectEverywhere(told, NOT_FOUND);
+      for (const { cluster } of world.machines) expect(cluster.get({ name: 'pool' })).to.equal(undefined);
+      await restart(a);
+      expect(namesIn((await add(a, 'new', { ttl: 10 })).json)).to.deep.equal(['new']);
+      const modes = () => [...a.agent.registry.records()].map(({ maintenance }) => maintenance?.status);
+      expect(modes()).to.deep.equal(['maintenance']);
+      await sleep(15_000);
+      expect(outcome(await a.ask('DELETE', `${PATH}/maintenance`))).to.equal(204);
+      await add(a, 'new');
+      expect(modes()).to.deep.equal([undefined]);
+    });
+  });
+
+describe('jobs at an agent that is cut off from the keeper of their sets', () => {
+  const names = ['s0', 's1', 's2', 's3', 's4', 's5'];
+  for (const size of [1, 2])
+    for (const cutMs of [0, 60_000])
+      it(
+        `lose no element on a side of ${size}, ${cutMs} ms into the partition, and do not keep the sets`,
+        story(
+          async ({ world, a, b, c, sleep }) => {
+            for (let i = 0; i < 3; i++) await world.add();
+            const addTo = (agent: Machine, name: string, worker: string) =>
+              put(agent, name, { data: { workers: { [worker]: 1 } } });
+            const find = (name: string) => b.ask('GET', `/v1/names/${name}?fresh=true`);
+            for (const name of names) await addTo(b, name, 'keeper');
+            await sleep(3_000);
+            const side = [a, c].slice(0, size);
+            const rest = world.machines.filter((one) => !side.includes(one));
+            const heal = world.partition(side, rest);
+            await sleep(cutMs);
+            const runJobs = async (name: string) => {
+              for (const job of ['job1', 'job2']) {
+                expect((await addTo(a, name, job)).status).to.be.below(300);
+                expect(outcome(await remove(a, name))).to.equal(204);
+              }
+            };
+            await Promise.all(names.map(runJobs));
+            await sleep(2_000);
+            heal();
+            await sleep(90_000);
+            for (const name of names) {
+              expect(namesIn((await find(name)).json).join(), name).to.equal('job1,job2,keeper');
+              await remove(b, name);
+            }
+            await sleep(30_000);
+            for (const name of names) expect(outcome(await find(name)), name).to.equal(NOT_FOUND);
+          },
+          { node: () => ({ ...gSet({ path: 'workers' }), replicas: 3 }) },
+        ),
+      );
+});
+
 describe('a set whose holders have to be looked up', () => {
   for (const end of ['delete', 'expiry'])
     it(

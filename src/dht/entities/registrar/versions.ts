@@ -122,6 +122,10 @@ export class ExactVersions implements Versions, IdRules {
     registerExactly(this.#deps, encodedOf(packed), { onDone, onAbort: () => onDone() });
   }
 
+  announce(id: ContactId, onDone: () => void): void {
+    this.#deps.announcer.announce(id, { onDone, onAbort: () => onDone() });
+  }
+
   reinstate(id: ContactId): void {
     this.#deps.contacts.reinstate(id);
   }
