@@ -6,7 +6,8 @@
 // Invariant: if the list has other members' parts of the set, the ended part is withdrawn only after an announce that
 // began when their hosts were reachable. Until then the node still hosts it, but it has no record and no row.
 //
-// When it does not hold: the wait ends after a part's lifetime, or when the agent stops.
+// When it does not hold: the wait ends after a part's lifetime, or when the agent stops. And an agent that is with most
+// members takes a dead host for crashed. Otherwise each crash would keep its part from emptying, until it is full.
 
 import { limits } from '../../base/limits.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -86,15 +87,20 @@ export class Handovers {
     if (this.#handovers.get(id) === handover) this.#handovers.delete(id);
   }
 
-  /** A member that has left is not cut off, and the part of one that died long ago has expired. */
+  /** The other hosts of the set that run, or may run behind a partition. */
   #otherHosts(part: EncodedContact): readonly Member[] {
     const { rows, rivals } = this.#deps;
-    const oldest = (wallClock(rows.host.runtime) - limits.registrationMs) / 1_000;
-    return rivals
+    const hosts = rivals
       .all(part.id)
       .filter(({ contact, origin }) => origin !== rows.host.contact.id && rivals.areParts(part, contact))
-      .flatMap(({ origin }) => rows.members.get(origin) ?? [])
-      .filter(({ state, endedAt }) => state !== 'left' && (state !== 'dead' || endedAt > oldest));
+      .flatMap(({ origin }) => rows.members.get(origin) ?? []);
+    // The part of a member that died long ago has expired.
+    const oldest = (wallClock(rows.host.runtime) - limits.registrationMs) / 1_000;
+    const isLost = ({ state, endedAt }: Member) => state === 'dead' && endedAt > oldest;
+    const mayBeCutOff = hosts.some(isLost) && [...rows.members].filter(isLost).length >= rows.members.living;
+    return hosts.filter(
+      (host) => host.state === 'alive' || host.state === 'suspect' || (mayBeCutOff && isLost(host)),
+    );
   }
 
   async #areReachable(hosts: readonly Member[]): Promise<boolean> {

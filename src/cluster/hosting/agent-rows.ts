@@ -14,7 +14,7 @@ import type { OwnRows } from './own-rows.js';
 export interface AgentRows {
   readonly host: NodeExtensionHost;
   readonly directory: Pick<Directory, 'find' | 'isMerge' | 'listings' | 'origin'>;
-  readonly members: Pick<MemberList, 'get' | 'living'>;
+  readonly members: Pick<MemberList, 'get' | 'living' | typeof Symbol.iterator>;
   readonly own: Pick<OwnRows, 'draft' | 'set'>;
   readonly rules: Pick<
     RowRules,

@@ -186,6 +186,26 @@ describe('jobs at an agent that is cut off from the keeper of their sets', () =>
       );
 });
 
+describe("jobs at an agent, after the agent of their set's keeper has crashed", () => {
+  it(
+    'do not fill its part',
+    story(
+      async ({ a, b, sleep }) => {
+        await add(b, 'keeper');
+        await sleep(3_000);
+        await b.stop('kill');
+        await sleep(30_000);
+        for (let job = 0; job < 10; job++) {
+          expect((await add(a, `${job}`.repeat(400))).status).to.be.below(300);
+          await remove(a, 'pool');
+        }
+        expect(namesIn((await a.ask('GET', PATH)).json)).to.have.length(11);
+      },
+      { node: arbiters.gSet as Arbiter },
+    ),
+  );
+});
+
 describe('a set whose holders have to be looked up', () => {
   for (const end of ['delete', 'expiry'])
     it(
