@@ -19,13 +19,15 @@ import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { isSameJson } from '../../../base/wire/json.js';
 import type { Freshness } from '../../../base/wire/messages.js';
+import type { Arbitration } from '../../arbitration/arbitrate.js';
+import type { KademliaDeps } from '../../kademlia/deps.js';
+import type { Contacts } from '../contacts/contacts.js';
 import { asConfirmed, asMerge, type Copy } from '../contacts/copy.js';
-import type { NodeDeps } from '../deps.js';
 
-export type EarlierReadsDeps = Pick<
-  NodeDeps,
-  'options' | 'alarms' | 'self' | 'arbitration' | 'contacts' | 'findNode'
->;
+export interface EarlierReadsDeps extends Pick<KademliaDeps, 'options' | 'alarms' | 'self' | 'findNode'> {
+  readonly arbitration: Arbitration;
+  readonly contacts: Contacts;
+}
 
 /** What a node has told a search. Without a copy, it is sure that it has none. */
 export interface HolderResponse {
