@@ -7,7 +7,7 @@
 // began when their hosts were reachable. Until then the node still hosts it, but it has no record and no row.
 //
 // When it does not hold: the wait ends after a part's lifetime, or when the agent stops. And an agent that is with most
-// members takes a dead host for crashed. Otherwise each crash would keep its part from emptying, until it is full.
+// members soon takes a dead host for crashed. Otherwise each crash would keep its part from emptying, until it is full.
 
 import { limits } from '../../base/limits.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -23,6 +23,8 @@ const RETRY_MS = 5_000;
 const ANNOUNCES_AFTER_WAIT = 3;
 /** The pings reveal a partition that the member list does not show yet. */
 const MAX_PINGS = 3;
+/** The members behind a partition are declared dead one by one, within this time. */
+const DETECTION_MS = 30_000;
 const MAX_HANDOVERS = 10_000;
 
 interface Handover {
@@ -94,13 +96,15 @@ export class Handovers {
       .all(part.id)
       .filter(({ contact, origin }) => origin !== rows.host.contact.id && rivals.areParts(part, contact))
       .flatMap(({ origin }) => rows.members.get(origin) ?? []);
-    // The part of a member that died long ago has expired.
-    const oldest = (wallClock(rows.host.runtime) - limits.registrationMs) / 1_000;
-    const isLost = ({ state, endedAt }: Member) => state === 'dead' && endedAt > oldest;
-    const mayBeCutOff = hosts.some(isLost) && [...rows.members].filter(isLost).length >= rows.members.living;
-    return hosts.filter(
-      (host) => host.state === 'alive' || host.state === 'suspect' || (mayBeCutOff && isLost(host)),
-    );
+    const now = wallClock(rows.host.runtime);
+    const hasDiedWithin = (ms: number) => (member: Member) =>
+      member.state === 'dead' && now - 1_000 * member.endedAt < ms;
+    // The part of a member that died earlier has expired.
+    const isLost = hasDiedWithin(limits.registrationMs);
+    const isOnSmallerSide =
+      hosts.some(isLost) && [...rows.members].filter(isLost).length >= rows.members.living;
+    const mayBeCutOff = isOnSmallerSide ? isLost : hasDiedWithin(DETECTION_MS);
+    return hosts.filter((host) => host.state === 'alive' || host.state === 'suspect' || mayBeCutOff(host));
   }
 
   async #areReachable(hosts: readonly Member[]): Promise<boolean> {

@@ -149,7 +149,7 @@ for (const name of ['gSet', 'a declared set'])
 describe('jobs at an agent that is cut off from the keeper of their sets', () => {
   const names = ['s0', 's1', 's2', 's3', 's4', 's5'];
   for (const size of [1, 2])
-    for (const cutMs of [0, 60_000])
+    for (const cutMs of size === 1 ? [0, 60_000] : [0, 4_000, 6_000, 8_000, 60_000])
       it(
         `lose no element on a side of ${size}, ${cutMs} ms into the partition, and do not keep the sets`,
         story(
@@ -194,7 +194,7 @@ describe("jobs at an agent, after the agent of their set's keeper has crashed", 
         await add(b, 'keeper');
         await sleep(3_000);
         await b.stop('kill');
-        await sleep(30_000);
+        await sleep(45_000);
         for (let job = 0; job < 10; job++) {
           expect((await add(a, `${job}`.repeat(400))).status).to.be.below(300);
           await remove(a, 'pool');

@@ -70,6 +70,8 @@ class Stream implements Watcher {
   }
 
   end(): void {
+    // Without these headers, a client would take the response for that of another server, and not reconnect.
+    if (!this.#outgoing.headersSent) this.#outgoing.writeHead(200, HEADERS);
     // `end` would wait for unread data.
     if (this.#outgoing.writableNeedDrain) this.#outgoing.destroy();
     else this.#outgoing.end();
