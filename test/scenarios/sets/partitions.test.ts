@@ -1,6 +1,8 @@
 import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.js';
 import { joinCluster } from '../../../src/cluster/index.js';
 import type { Contact, Disgover } from '../../../src/index.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 import { asLargePool, mergeWorkers, namesIn, POOL, partOf } from '../../support/worker-pools.js';
 import { type Pool, sizeAt, withPool } from './pool.js';
 
@@ -55,6 +57,29 @@ describe('a set without leases, when a reader loses sight of its holders', funct
         }
         expect(watched).to.deep.equal([100, 101]);
       }));
+
+  it('keeps the part of a host that is cut off, when a host on its side adds at that moment', () =>
+    new SimulatedGroup(1, { ...gSet({ path: 'workers' }), replicas: 3 }).run(async (group) => {
+      await group.startMany(10);
+      await group.runtime.sleep(20_000);
+      const [near, far] = [group.all.slice(0, 4), group.all.slice(4)];
+      const [watcher, adder] = near as [Disgover, Disgover];
+      const names = Array.from({ length: 24 }, (_, i) => `set-${i}`);
+      const shrunk: string[] = [];
+      for (const [i, name] of names.entries()) {
+        await far[i % far.length]?.register({ ...partOf(0, 1), name });
+        const read = async () => {
+          for await (const set of watcher.watch({ name }))
+            if (set && !namesIn(set).includes('worker-100000')) shrunk.push(name);
+        };
+        void read();
+      }
+      await group.runtime.sleep(3_000);
+      group.cutOff(near);
+      await Promise.allSettled(names.map((name) => adder.register({ ...partOf(1, 1), name })));
+      await group.runtime.sleep(40_000);
+      expect(shrunk).to.deep.equal([]);
+    }));
 
   for (const exit of ['close at addresses that stay silent', 'crash', 'keep running'] as const)
     it(`starts anew after its deletion, if the holders that the reader has heard ${exit}`, () =>

@@ -195,6 +195,8 @@ export class EarlierReads {
 
 /** Whether one source of each version has responded again. That is the usual case, and needs no merge. */
 function isReplacedBy(responses: readonly HolderResponse[], { versions }: SetRead): boolean {
-  const hasResponded = ({ id }: EncodedContact) => responses.some(({ node }) => node.id === id);
+  // The result may leave out the copy of an unresponsive host.
+  const hasResponded = ({ id }: EncodedContact) =>
+    responses.some(({ node, copy }) => node.id === id && copy?.silent !== 'host');
   return versions.every(({ sources }) => sources.some(hasResponded));
 }
