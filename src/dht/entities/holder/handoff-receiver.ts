@@ -47,6 +47,7 @@ export interface HandoffReceiverDeps {
   readonly askHostWithin: (copy: HostCopy, waitMs: number) => Promise<Confirmation>;
   /** Called for a copy that nobody can confirm, because its host has exited or does not respond. */
   readonly onHostAbsent?: (copy: HostCopy) => void;
+  readonly onDenied?: (copy: HostCopy) => void;
   readonly store: (copy: HostCopy) => void;
 }
 
@@ -367,6 +368,7 @@ export class HandoffReceiver {
       return false;
     }
     host.silentSince = undefined;
+    if (confirmation.type === 'denied') this.#deps.onDenied?.(copy);
     if (confirmation.type === 'confirmed' && !this.#isClosed) this.#deps.store(copyToStore(confirmation));
     if (host.unconfirmedCopies.get(id) !== copy) return true;
     this.#forgetCopy(host, id);

@@ -104,6 +104,7 @@ export class Handoff {
     this.share = new Share(deps);
     this.shareSender = new ShareSender(deps, this.#holdings);
     this.reconciler = new Reconciler(deps, this.#holdings, this.shareSender);
+    deps.contacts.registrations.onChange(({ id, contact }) => contact ?? this.onPartEnded(id));
   }
 
   #createReceiver(): HandoffReceiver {
@@ -123,6 +124,7 @@ export class Handoff {
       askHost: (copy) => this.#deps.hostChecks.ask(copy),
       askHostWithin: (copy, waitMs) => this.#deps.hostChecks.askWithin(copy, waitMs, maxFailureAgeMs),
       onHostAbsent: (copy) => this.#setCompletion.onHostAbsent(copy),
+      onDenied: ({ contact }) => this.onPartEnded(contact.id),
       store: (copy) => this.#storeConfirmed(copy),
     });
   }
@@ -219,6 +221,10 @@ export class Handoff {
     this.#fellowHolders.schedulePings();
     this.shareSender.forwardToNewcomers(id);
     this.#departure?.onCopyArrived(id);
+  }
+
+  onPartEnded(id: ContactId): void {
+    this.#merges.onPartEnded(id);
   }
 
   #isStored({ contact, host, stamp }: HostCopy): boolean {

@@ -43,6 +43,7 @@ export interface HolderDeps extends AddressVerifierDeps {
   readonly handoff: {
     readonly receiver: Pick<HandoffReceiver, 'drop' | 'copiesStillAwaited' | 'unconfirmedCopiesOf'>;
     onCopyArrived(id: ContactId): void;
+    onPartEnded(id: ContactId): void;
   };
   readonly voterHooks: VoterHooks;
   readonly reports: Pick<Reports, 'refused'>;
@@ -353,6 +354,7 @@ export class Holder {
     relayHooks.handleWithdrawal(contact, session);
     // Also drop the copies of this registration that came from other holders and are still unconfirmed.
     handoff.receiver.drop(contact.id, (copy) => mayReplace(copy, contact, sender));
+    handoff.onPartEnded(contact.id);
     return undefined;
   }
 
