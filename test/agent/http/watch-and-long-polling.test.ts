@@ -36,6 +36,14 @@ describe('/v1/watch', () => {
     events.close();
   });
 
+  it('is still a stream of events if the list has ended, so that the client reconnects', async () => {
+    const after = agent.cluster.changes.last;
+    await agent.node.close();
+    const response = await fetch(`${url}?after=${after}`);
+    expect(response.headers.get('content-type')).to.include('text/event-stream');
+    await response.text();
+  });
+
   it("sends a list that is longer than the client's buffer", async () => {
     const text = 'x'.repeat(2_900);
     const names = Array.from({ length: 60 }, (_, i) => `printer-${i}`);
