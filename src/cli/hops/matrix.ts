@@ -49,7 +49,7 @@ export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
   };
   // The first bytes of a ZIP file (.xlsx, .ods), and of an .xls file.
   if (['80,75,3,4', '208,207,17,224'].includes(saved.subarray(0, 4).join())) fail('save the workbook as CSV');
-  const { rows, numberOf, separator, fault } = readSheet(saved);
+  const { rows, numberOf, separator, fault } = readSheet(saved, fail);
   const titled = rows
     .slice(0, rows.findIndex(hasNumbers))
     .map(({ cells }) => (separator && cells.filter(Boolean).length > 1 ? '' : cells.join(' ')))

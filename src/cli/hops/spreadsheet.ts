@@ -24,6 +24,8 @@ export interface Sheet {
 const SEPARATORS = ['\t', ';', '|', ','];
 /** The heap that a line and a cell take while a file is read, as measured. */
 const [LINE_BYTES, CELL_BYTES] = [400, 60];
+/** 3,000 columns need far fewer characters. Several million would overflow the stack of a regular expression. */
+const MAX_LINE_LENGTH = 2_000_000;
 const NUMERIC = /^[-+−]?[.,]?\d[\d.,'’\s]*(?:[eE][-+]?\d+)?\s*(?:[mM][sS]|[uµμn]?s)?$/;
 export const SPACED_CELL = /(?:"[^"]*"|[^"\s]+|")+/g;
 /** What may be one character of UTF-8, in bytes read as Latin-1. */
@@ -33,7 +35,7 @@ const SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\
 export const isNumeric = (cell: string): boolean => cell.length < 100 && NUMERIC.test(cell);
 
 /** @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY`. */
-export function readSheet(saved: Uint8Array): Sheet {
+export function readSheet(saved: Uint8Array, fail: (detail: string) => never): Sheet {
   const costs = new Uint16Array(256).fill(4);
   for (const mark of [...SEPARATORS, ' ']) costs[mark.charCodeAt(0)] = CELL_BYTES;
   costs[saved.includes(10) ? 10 : 13] = LINE_BYTES;
@@ -43,11 +45,13 @@ export function readSheet(saved: Uint8Array): Sheet {
   );
   const { text, fault } = decodeText(escaped(saved));
   // Some systems write an accented letter as two characters, and a file can have rows from several.
-  const lines = text
+  const allLines = text
     .normalize()
     .split('\n')
-    .map((text, i) => ({ text, line: i + 1 }))
-    .filter(({ text }) => !/^\s*(?:$|# |"?sep=.)/.test(text));
+    .map((text, i) => ({ text, line: i + 1 }));
+  const tooLong = allLines.find(({ text }) => text.length > MAX_LINE_LENGTH);
+  if (tooLong) fail(`line ${tooLong.line}: it has more than ${MAX_LINE_LENGTH} characters`);
+  const lines = allLines.filter(({ text }) => !/^\s*(?:$|# |"?sep=.)/.test(text));
   const unquoted = lines.map(({ text }) => text.replace(/"[^"]*"/g, '').trim());
   const isUsed = (mark: string) => 2 * unquoted.filter((text) => text.includes(mark)).length >= lines.length;
   const separator = SEPARATORS.find(isUsed);

@@ -116,8 +116,13 @@ describe('parseMatrix', () => {
   });
 
   it('refuses very long cells at once', () => {
-    for (const saved of [`a,${'x'.repeat(1e7)},-2`, `1${' '.repeat(1e5)}x,1\n1,1`])
+    for (const saved of [`a,${'x'.repeat(1e6)},-2`, `1${' '.repeat(1e5)}x,1\n1,1`])
       expectThrowsCode(() => parse(saved), 'ERR_BAD_MATRIX');
+  });
+
+  it('refuses a line of ten million characters, and names it', () => {
+    const { message } = expectThrowsCode(() => parse(`a,b,5\na,${'x'.repeat(1e7)},2`), 'ERR_BAD_MATRIX');
+    expect(message).to.include('line 2: it has more than 2000000 characters');
   });
 
   const tooLarge: [what: string, line: (i: number) => string, message: string][] = [
