@@ -342,9 +342,14 @@ export class Registry implements RowListener {
 
   /**
    * Deletes at any agent. False if there is none.
-   * @throws DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`.
+   * @throws DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`, `ERR_BAD_REQUEST`.
    */
   async delete(id: ContactId, given: DeleteOptions = {}): Promise<boolean> {
+    if (given.all && given.handle !== undefined)
+      throw new DisgoverError(
+        'BAD_REQUEST',
+        'all=true means every client, but a handle means one: send only one of them',
+      );
     const reading = this.#withWholeSet(id, given);
     const options = reading ? await reading : given;
     const mayForget = options.handle === undefined && this.#records.endedInMaintenance(id);

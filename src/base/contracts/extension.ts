@@ -207,8 +207,8 @@ export interface Versions {
   announce(id: ContactId, onDone: () => void): void;
   /** Makes the registered version current again on this node after its rival has ended. Sends nothing. */
   reinstate(id: ContactId): void;
-  /** Ends the registration at once, and notifies the holders in the background. `onSent` runs when they have answered. */
-  withdraw(id: ContactId, onSent?: () => void): void;
+  /** Ends the registration at once, and notifies the holders in the background. `onDone` is as for `announce`. */
+  withdraw(id: ContactId, onDone?: () => void): void;
   /** Exempts the registration from the withdrawals of `node.close`, which is about to be called. */
   keepAtClose(id: ContactId): void;
   /** Withdraws a version that an earlier process of this node announced. */

@@ -34,7 +34,7 @@ const SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\
 /** Whether the cell is meant as a number. The pattern takes quadratic time in a long cell. */
 export const isNumeric = (cell: string): boolean => cell.length < 100 && NUMERIC.test(cell);
 
-/** @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY`. */
+/** Calls `fail` for a line that is too long. @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY`. */
 export function readSheet(saved: Uint8Array, fail: (detail: string) => never): Sheet {
   const costs = new Uint16Array(256).fill(4);
   for (const mark of [...SEPARATORS, ' ']) costs[mark.charCodeAt(0)] = CELL_BYTES;

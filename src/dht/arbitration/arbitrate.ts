@@ -9,6 +9,7 @@ import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/error
 import { equalBytes } from '../../base/id/bytes.js';
 import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { isSameJson } from '../../base/wire/json.js';
 import { LargeSets } from './large-sets.js';
 
 export interface ArbiterFault {
@@ -71,6 +72,15 @@ export class Arbitration {
   /** False only if the arbiter of the id is known never to merge. */
   mayMerge(id: string): boolean {
     return this.#stateFor(id).mayMerge;
+  }
+
+  /**
+   * Whether the set has all elements of the part. Only `data` counts, because an arbiter may take the other fields from
+   * either argument, or raise a counter at each merge.
+   */
+  includes(set: EncodedContact, part: EncodedContact): boolean {
+    const merged = this.decide(set, part);
+    return merged === set || isSameJson(merged.contact.data, set.contact.data);
   }
 
   /**

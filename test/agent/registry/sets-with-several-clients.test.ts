@@ -94,6 +94,9 @@ for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
       for (const _ of [1, 2]) expect(outcome(await remove(a, 'pool'))).to.equal(NOT_FOUND);
       expect(outcome(await a.ask('POST', `${PATH}/renew`, undefined, ada))).to.equal(200);
       await add(a, ['b']);
+      expect(outcome(await a.ask('DELETE', `${PATH}?all=true`, undefined, ada))).to.equal(
+        '400 ERR_BAD_REQUEST',
+      );
       expect(outcome(await a.ask('DELETE', `${PATH}?all=true`))).to.equal(204);
       expect(await read(told)).to.equal(NOT_FOUND);
     });

@@ -17,7 +17,6 @@ import { provesExit } from '../../../base/evidence.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import { isSameJson } from '../../../base/wire/json.js';
 import type { Freshness } from '../../../base/wire/messages.js';
 import type { Arbitration } from '../../arbitration/arbitrate.js';
 import type { KademliaDeps } from '../../kademlia/deps.js';
@@ -158,9 +157,9 @@ export class EarlierReads {
   }
 
   async #ask(source: EncodedContact, set: EncodedContact, freshness: Freshness): Promise<Testimony> {
-    const { contacts, self } = this.#deps;
+    const { arbitration, contacts, self } = this.#deps;
     const testimonyOf = (current: EncodedContact | undefined) =>
-      current !== undefined && this.#includes(current, set) ? 'mayHave' : 'dropped';
+      current !== undefined && arbitration.includes(current, set) ? 'mayHave' : 'dropped';
     if (source.id === self.contact.id)
       return testimonyOf(contacts.values.arbitrate(contacts.copiesOf(set.id))?.contact);
     const query = {
@@ -183,13 +182,9 @@ export class EarlierReads {
 
   #wouldGrow(found: EncodedContact, set: EncodedContact): boolean {
     const { arbitration } = this.#deps;
-    return arbitration.mayBeSet(found) && !arbitration.isLeasedSet(found) && !this.#includes(found, set);
-  }
-
-  /** Only `data` counts. An arbiter may take the other fields from either argument, or raise a counter at each merge. */
-  #includes(set: EncodedContact, part: EncodedContact): boolean {
-    const merged = this.#deps.arbitration.decide(set, part);
-    return merged === set || isSameJson(merged.contact.data, set.contact.data);
+    return (
+      arbitration.mayBeSet(found) && !arbitration.isLeasedSet(found) && !arbitration.includes(found, set)
+    );
   }
 }
 

@@ -12,7 +12,6 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import { isSameJson } from '../../../base/wire/json.js';
 import { times } from '../../times.js';
 import { asConfirmed, asMerge, type Copy, isHostCopy, unconfirmedCopy } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
@@ -93,8 +92,7 @@ export class HandedMerges {
       copies.some(({ contact }) => arbitration.mayBeSet(contact)) &&
       contacts.values.isGrowOnlySet([...copies, merge]) &&
       arbitration.isKnownToMerge(merge.contact);
-    const hasPart = ({ contact }: Copy) =>
-      isSameJson(arbitration.decide(merge.contact, contact).contact.data, merge.contact.contact.data);
+    const hasPart = ({ contact }: Copy) => arbitration.includes(merge.contact, contact);
     if (isSet && (!this.#mayHaveEnded(id) || copies.filter(isHostCopy).some(hasPart))) {
       this.#waiting?.delete(id);
       contacts.replicas.addToSet(merge);
