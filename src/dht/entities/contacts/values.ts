@@ -2,7 +2,6 @@
 // arbiter in one order, so they agree even if the arbiter lets the candidate win a tie.
 
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import { isSameJson } from '../../../base/wire/json.js';
 import type { Arbitration } from '../../arbitration/arbitrate.js';
 import { type Copy, isHostCopy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
 
@@ -144,8 +143,7 @@ export class Values {
       copies.filter((copy) => isHostCopy(copy) && !this.excludeEachOther(merge, copy)),
     );
     if (ofHosts === undefined || this.excludeEachOther(ofHosts, merge)) return true;
-    const together = this.#deps.arbitration.decide(ofHosts.contact, merge.contact);
-    return !isSameJson(together.contact.data, ofHosts.contact.contact.data);
+    return !this.#deps.arbitration.includes(ofHosts.contact, merge.contact);
   }
 
   /** A set that several hosts add to has no single winner, even if one host's copy has all the members. */
