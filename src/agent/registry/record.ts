@@ -117,7 +117,7 @@ interface Restored {
    * renew.
    */
   readonly excusedMs?: number | undefined;
-  /** The same for the reports of TTL checks, if that is less. */
+  /** The same for the reports of TTL checks. Without it, their times keep running. */
   readonly excusedReportMs?: number | undefined;
   /** Whether the others have kept the entry listed. If not, the stored results of probes say nothing. */
   readonly isInGrace: boolean;
@@ -399,7 +399,7 @@ function spared({ maintenance }: RegistrationRecord, state: CheckState, now: num
 /** Restarts the lease and the times of the TTL checks, unless they ran out more than `excusedMs` ago. */
 function excused(
   record: RegistrationRecord,
-  { excusedMs: ms = 0, excusedReportMs = ms }: Restored,
+  { excusedMs: ms = 0, excusedReportMs = Number.NEGATIVE_INFINITY }: Restored,
   now: number,
 ): RegistrationRecord {
   const { ttl, expiresAt = now } = record;

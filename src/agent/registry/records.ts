@@ -209,7 +209,7 @@ export class Records {
     const next = this.#transition(record, {
       type: 'restored',
       excusedMs: Math.max(excusedMs, keptMs),
-      excusedReportMs,
+      excusedReportMs: excusedMs > 0 ? excusedReportMs : undefined,
       isInGrace,
       probeMs,
     });

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
 import { union } from '../../../arbiters/union.js';
-import { type Contact, Disgover, type DisgoverOptions } from '../../../src/index.js';
+import { type Contact, Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
 import { type ArbiterFunction, vectorClock, withSets } from '../../../src/plugin.js';
 import { memory } from '../../../transports/memory/index.js';
 import type { Machine } from '../../support/agent-machines.js';
@@ -114,6 +114,15 @@ for (const name of ['gSet', 'a declared set'])
   describe(`the clients of ${name}`, () => {
     const node = arbiters[name] as Arbiter;
     const fact = (title: string, tell: (told: Story) => Promise<void>) => it(title, story(tell, { node }));
+
+    fact('get no more time for a heartbeat from a restart', async ({ a, sleep }) => {
+      await add(a, 'a', { check: { ttl: 30 } });
+      await add(a, 'other', { check: { ttl: 30 } });
+      await sleep(20_000);
+      await restart(a, 'kill');
+      await sleep(15_000);
+      expect(a.cluster.listedParts(idOf('pool'))).to.equal(undefined);
+    });
 
     for (const how of ['close', 'kill'] as const)
       fact(`get one more ttl if their agent was down for longer after a ${how}`, async (told) => {

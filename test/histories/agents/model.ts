@@ -260,7 +260,11 @@ export class Model {
 
   #isKept(entry: Entry): boolean {
     const { isDropped, mayBeGone, isStateUnsure } = entry;
-    return !isDropped && !mayBeGone && !isStateUnsure && !this.#hasLapsed(entry, -MARGIN_MS);
+    // A part of a set without leases also expires in maintenance.
+    const mayHaveLapsed = this.#facts.isGrowing(entry.key)
+      ? this.#isOver(entry, 'leaseMs', -MARGIN_MS)
+      : this.#hasLapsed(entry, -MARGIN_MS);
+    return !isDropped && !mayBeGone && !isStateUnsure && !mayHaveLapsed;
   }
 
   #mayCount(entry: Entry): boolean {
