@@ -3,6 +3,8 @@
 // While a host takes actors, it has an offer: a registered name made of the prefix and its node's id. A host in need
 // asks the nodes of its routing table for those names, so the group may also have nodes without these actors. In a
 // large group the table is only a sample. If it has no host, the search goes on through the nodes that those nodes know.
+//
+// A client-only host is in no routing table. So each node is also asked for a few hosts with an offer that it relays for.
 
 import type { Contact } from '../base/contracts/contact.js';
 import { DisgoverError, quote } from '../base/errors.js';
@@ -27,6 +29,8 @@ interface Survey {
   readonly at: number;
   /** It grows as the answers arrive. Bounded by the nodes that are asked. */
   readonly hosts: Set<Contact>;
+  /** The ids of those nodes. */
+  readonly asked: Set<string>;
   /** Set until a host has answered, or all nodes have. */
   firstAnswer?: Promise<unknown> | undefined;
 }
@@ -38,7 +42,7 @@ export class OtherHosts {
   readonly #offer: Contact;
   #isOffered = false;
   #survey: Survey | undefined;
-  /** The nodes outside the routing table at which the last search has found offers. */
+  /** The nodes outside the routing table through which the last search has found offers. */
   #farHosts: readonly Contact[] = [];
   #searchedAt = Number.NEGATIVE_INFINITY;
 
@@ -80,21 +84,37 @@ export class OtherHosts {
     throw new DisgoverError('NO_ENDPOINT', detail);
   }
 
-  /** Asks each known node for its offer. A promise rejects if its node does not respond. */
-  currentOffers(): Promise<Contact | undefined>[] {
-    return [...this.#peers().values()].map((peer) => this.#offerAt(peer));
+  /** Calls `visit` with each offer of the known nodes and their client-only hosts. Resolves when all calls have settled. */
+  visitOffers(visit: (offer: Contact) => unknown): Promise<unknown> {
+    const asked = new Set([this.#node.id]);
+    return Promise.all([...this.#peers().values()].map((peer) => this.#visitOffersAt(peer, asked, visit)));
   }
 
+  /** This node is among them if it listens, since it may be a relay. */
   #peers(): Map<string, Contact> {
-    return new Map([...this.#farHosts, ...this.#node.routing.contacts()].map((peer) => [peer.id, peer]));
+    const { contact, routing } = this.#node;
+    const peers = [...this.#farHosts, ...routing.contacts(), ...(contact.transport ? [contact] : [])];
+    return new Map(peers.map((peer) => [peer.id, peer]));
   }
 
-  #offerAt(peer: Contact): Promise<Contact | undefined> {
-    return this.#node.ping({ ...peer, id: this.#offerOf(peer) });
+  /** Never rejects. A host has several relays, so `asked` collects the ids of the hosts that were asked. */
+  #visitOffersAt(peer: Contact, asked: Set<string>, visit: (offer: Contact) => unknown): Promise<unknown> {
+    const ask = async (host: Contact) => {
+      if (asked.has(host.id)) return;
+      asked.add(host.id);
+      const offer = await this.#node.ping({ ...host, id: this.#offerOf(host) });
+      if (offer !== undefined) await visit(offer);
+    };
+    const relayed = localViewOf(this.#node).hostsRelayedBy(peer, this.#prefix + HOST_PREFIX);
+    return Promise.allSettled([ask(peer), relayed.then((hosts) => Promise.allSettled(hosts.map(ask)))]);
   }
 
   #askAll(): Survey {
-    const survey: Survey = { at: this.#node.runtime.now(), hosts: new Set() };
+    const survey: Survey = {
+      at: this.#node.runtime.now(),
+      hosts: new Set(),
+      asked: new Set([this.#node.id]),
+    };
     const peers = this.#peers();
     const answers = [...peers.values()].map((peer) => this.#ask(peer, survey));
     const end = () => {
@@ -107,12 +127,15 @@ export class OtherHosts {
     return survey;
   }
 
-  /** Resolves to the peer if it has an offer, and otherwise rejects. */
-  async #ask(peer: Contact, { hosts }: Survey): Promise<Contact> {
-    const offer = await this.#offerAt(peer);
-    if (offer === undefined) return Promise.reject();
-    hosts.add(offer);
-    return peer;
+  /** Resolves to the peer as soon as it, or a host that it relays for, has shown an offer. Otherwise it rejects. */
+  #ask(peer: Contact, { hosts, asked }: Survey): Promise<Contact> {
+    return new Promise((resolve, reject) => {
+      const add = (offer: Contact) => {
+        hosts.add(offer);
+        resolve(peer);
+      };
+      void this.#visitOffersAt(peer, asked, add).then(reject);
+    });
   }
 
   /** Walks through the group until it meets a host. `known` has the nodes that were asked already, and grows. */

@@ -33,7 +33,12 @@ export interface LocalView {
   suspensionOf(leaseMs: number): Promise<undefined> | undefined;
   /** Asks a node for its neighbours, and for the nodes near a random key. Rejects if it does not respond. */
   nodesKnownTo(node: Contact): Promise<readonly Contact[]>;
-  /** Sends a PING for `id` to the contact's host, even over a connection that the host has dialled. Ignores the result. */
+  /**
+   * Asks a relay, which may be this node, for some of its client-only hosts that have registered the name made of the
+   * prefix and their node's id. Their contacts lead through that relay. Rejects if it does not respond.
+   */
+  hostsRelayedBy(relay: Contact, prefix: string): Promise<readonly Contact[]>;
+  /** Sends a PING for `id` to the contact's host, even over a connection that the host has dialled, or through its relays. Ignores the result. */
   pingHostOf(contact: Contact, id: ContactId): void;
   /** Each is called when a peer sends a PING for its id, which the node does not host. */
   readonly pingListeners: { set(id: ContactId, listener: () => void): void; delete(id: ContactId): void };

@@ -1,10 +1,13 @@
 // The `LocalView` of a node.
 
-import { bytesOfContactId } from '../base/id/contact-id.js';
+import { bytesOfContactId, type ContactId, idOf } from '../base/id/contact-id.js';
 import { keyOf, keyOfId } from '../base/id/key.js';
 import type { LocalView } from '../base/local-view.js';
+import { isRelayedOnly } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import { isHostCopy } from '../dht/entities/contacts/copy.js';
+import { askRelays } from '../dht/entities/relay/ask-host.js';
+import { relayAddresses } from '../dht/entities/relay/relays.js';
 import type { Engine } from './engine.js';
 
 export function localViewOfEngine(engine: Engine): LocalView {
@@ -37,7 +40,17 @@ export function localViewOfEngine(engine: Engine): LocalView {
       const replies = await Promise.all(targets.map((target) => engine.peers.findNode(peer, target)));
       return replies.flat().map(({ contact }) => contact);
     },
+    async hostsRelayedBy(node, name) {
+      const [relay, prefix] = [EncodedContact.from(node), bytesOfContactId(idOf(name))];
+      const ids =
+        relay.id === engine.self.contact.id
+          ? (engine.relayService?.hostsOffering(prefix) ?? [])
+          : await engine.client.askForOffers(relay, prefix);
+      return ids.map((id) => ({ id, transport: relayAddresses([relay]) }));
+    },
     pingHostOf({ id: hosted, transport = [] }, id) {
+      const target = EncodedContact.from({ id: hosted, transport });
+      if (isRelayedOnly(target)) return void pingRelayedHost(engine, target, id).catch(() => {});
       const copy = contacts.bestKnownCopy(hosted);
       const host = copy && isHostCopy(copy) ? copy.host : undefined;
       const node = EncodedContact.from({ id: host ?? hosted, transport });
@@ -56,4 +69,12 @@ export function localViewOfEngine(engine: Engine): LocalView {
       return options.transports.some(({ hasCrashed }) => hasCrashed);
     },
   };
+}
+
+/** A relay has no route for an id that nobody has registered. So the PING names the host, which a first answer reveals. */
+async function pingRelayedHost(engine: Engine, hosted: EncodedContact, id: ContactId): Promise<void> {
+  const { confirmation } = await askRelays(hosted, engine, {}, { isOutranked: false });
+  if (confirmation?.host === undefined) return;
+  const target = EncodedContact.from({ id, transport: hosted.addresses });
+  await askRelays(target, engine, {}, { host: confirmation.host, isOutranked: false });
 }

@@ -15,7 +15,8 @@ function hostWithLatePeer(latePings: number): OtherHosts {
   const node = {
     id: idOf('host'),
     runtime: new VirtualRuntime(),
-    [LOCAL_VIEW]: { nodesKnownTo: async () => [] },
+    [LOCAL_VIEW]: { nodesKnownTo: async () => [], hostsRelayedBy: async () => [] },
+    contact: { id: idOf('host') },
     routing: { contacts: () => [{ id: idOf('peer') }] },
     ping: async () => (pings++ < latePings ? Promise.reject(new DisgoverError('TIMEOUT', 'late')) : offer),
   };

@@ -31,9 +31,9 @@ describe("a host's check of its url", () => {
       runtime,
       alarms: new Alarms(runtime),
       leaseMs,
-      askWitnesses() {
+      askWitnesses(onVerdict) {
         rounds++;
-        return witnesses.map((ask) => ask());
+        return Promise.allSettled(witnesses.map((ask) => ask().then(onVerdict)));
       },
       vetoedAt: () => vetoedAt,
       onChange: (reach) => changes.push(reach),

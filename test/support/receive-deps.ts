@@ -69,7 +69,11 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
     contacts: { held: { hostCountOf: () => 1, isDeclined } },
     registrar: { confirmsDigest: no, winners: { contactForPing: hosted }, answerAbout },
-    relayService: { hosts: { sessionOf: nothing, ping: passOn }, finds: { run: findFor } },
+    relayService: {
+      hosts: { sessionOf: nothing, ping: passOn },
+      finds: { run: findFor },
+      hostsOffering: () => [],
+    },
     pingListeners: new Map(),
     indirectProbes: { probe: nothing },
     claims: { ownerships: { onPinged: nothing } },

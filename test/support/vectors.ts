@@ -71,6 +71,7 @@ export function messageOf(vector: MessageVector): Message {
     suspect,
     book,
     has,
+    offerPrefix,
     ...rest
   } = vector;
   return {
@@ -89,6 +90,7 @@ export function messageOf(vector: MessageVector): Message {
     ...(word !== undefined && { confirmation: confirmationOf(word as Json) }),
     ...(book !== undefined && { book: withTokens(book as BookChanges, 'hex', 'binary') }),
     ...(has !== undefined && { has: (has as string[]).map(bytesOfHex) }),
+    ...(offerPrefix !== undefined && { offerPrefix: bytesOfHex(offerPrefix as string) }),
     ...(target !== undefined && { target: targetOf(target as Json) }),
     ...(exact !== undefined && {
       exact: { ...exact, contact: EncodedContact.encodeMerge((exact as Json).contact) },

@@ -230,6 +230,8 @@ def frame(message, ending=NONE):
             tagged.append((6, book(message['book'])))
         if 'has' in message:
             tagged.append((7, bytes.fromhex(''.join(message['has']))))
+        if 'offerPrefix' in message:
+            tagged.append((8, short(bytes.fromhex(message['offerPrefix']))))
         if tagged:
             ending = parts(*tagged)
         return u8(0x10) + request_id + short(id_bytes(message['id'])) + ending
@@ -286,6 +288,8 @@ def frame(message, ending=NONE):
             ending = parts((4, u32(message['heardMs'])))
         if 'pledged' in message:
             ending = parts((5, pledged(message['pledged'])))
+        if 'offering' in message:
+            ending = parts((7, id_list(message['offering'])))
         return u8(0x90) + request_id + present + ending
     if kind == 'nodes':
         exact = u8(0)
@@ -725,6 +729,9 @@ def frames():
         ('PING that polls, and ends two watches', {**PING, 'poll': {'lease': 7, 'number': 8, 'ended': ['Zg==', 'Zm9v']}}),
         ('PING about a suspect', {**PING, 'suspect': {'id': 'Zm9v', 'transport': {'host': '127.0.0.1', 'port': 6742, 'type': 'tcp'}}}),
         ('PONG of a node that has heard from the suspect', {'type': 'pong', 'requestId': 1, 'heardMs': 1250}),
+        ('PING that asks a relay for hosts with an offer', {**PING, 'offerPrefix': b'room/.host/'.hex()}),
+        ('PONG with two hosts that have an offer', {'type': 'pong', 'requestId': 1, 'offering': ['Zg==', 'Zm9v']}),
+        ('PONG of a relay without such hosts', {'type': 'pong', 'requestId': 1, 'offering': []}),
         ('PONG with a notice', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': True, 'changed': ['Zm9v']}}),
         ('PONG for an unknown lease', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': False, 'changed': []}}),
         ('FIND-NODE of a joining node that asks for its share', {**FIND, 'target': {'key': KEY}, 'isJoining': True, 'share': SHARE}),

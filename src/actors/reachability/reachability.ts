@@ -21,7 +21,7 @@ export interface ReachabilityDeps {
   readonly view: Pick<LocalView, 'alarms' | 'pingListeners' | 'pingHostOf'>;
   readonly settings: Settings;
   readonly reports: Reports;
-  readonly otherHosts: Pick<OtherHosts, 'currentOffers'>;
+  readonly otherHosts: Pick<OtherHosts, 'visitOffers'>;
   readonly activations: Pick<Activations<unknown>, 'setAside'>;
 }
 
@@ -60,7 +60,7 @@ export class Reachability {
       runtime: node.runtime,
       alarms: view.alarms,
       leaseMs: settings.leaseMs,
-      askWitnesses: () => this.#askWitnesses(),
+      askWitnesses: (onVerdict) => this.#askWitnesses(onVerdict),
       vetoedAt: () => Math.max(...this.#kindsAtUrl().map((kind) => kind.#vetoedAt())),
       onChange: (reach) => this.#onChange(reach),
     });
@@ -122,12 +122,12 @@ export class Reachability {
     for (const kind of this.#kindsAtUrl()) kind.#check.onComplaint();
   }
 
-  #askWitnesses(): Promise<Verdict>[] {
+  async #askWitnesses(onVerdict: (verdict: Verdict) => void): Promise<void> {
     const { settings, otherHosts } = this.#deps;
     const [endpoint] = this.endpoints;
     // Nobody needs to reach a gateway.
-    if (endpoint === undefined || this.#isClosed || settings.maxActors === 0) return [];
-    return otherHosts.currentOffers().map((asked) => asked.then((offer) => offer && endpoint.ask(offer)));
+    if (endpoint === undefined || this.#isClosed || settings.maxActors === 0) return;
+    await otherHosts.visitOffers((offer) => endpoint.ask(offer).then(onVerdict));
   }
 
   #onChange(reach: Reach): void {

@@ -21,8 +21,8 @@ export interface SelfCheckDeps {
   readonly runtime: Pick<Runtime, 'now'>;
   readonly alarms: Pick<Alarms, 'after'>;
   readonly leaseMs: number;
-  /** A promise that rejects, or is late, counts as no verdict. */
-  askWitnesses(): readonly Promise<Verdict>[];
+  /** Resolves when no more verdicts will come, and never rejects. A late verdict does not count. */
+  askWitnesses(onVerdict: (verdict: Verdict) => void): Promise<unknown>;
   /** When a request of another host has last arrived, or this host was last too busy to accept connections. */
   vetoedAt(): number;
   onChange(reach: Reach): void;
@@ -92,12 +92,11 @@ export class SelfCheck {
         resolve(result);
       };
       const deadline = this.#deps.alarms.after(2 * this.#probeMs, () => resolve(failures));
-      const counted = this.#deps.askWitnesses().map(async (asked) => {
-        const verdict = await asked;
+      const counted = this.#deps.askWitnesses((verdict) => {
         if (verdict === true) end(0);
         if (verdict === false) failures++;
       });
-      void Promise.allSettled(counted).then(() => end(failures));
+      void counted.then(() => end(failures));
     });
   }
 

@@ -61,12 +61,12 @@ export function readShare(bytes: Uint8Array): Share {
   return { number: reader.u32('number'), wantsSettled: reader.u8('settled') === 1, ids: readIds(reader) };
 }
 
-function writeIds(to: ByteWriter, ids: readonly ContactId[]): void {
+export function writeIds(to: ByteWriter, ids: readonly ContactId[]): void {
   for (const id of ids) to.short(bytesOfContactId(id));
 }
 
 /** Reads ids up to the end of the part. */
-function readIds({ bytes, at }: ByteReader): readonly ContactId[] {
+export function readIds({ bytes, at }: ByteReader): readonly ContactId[] {
   return readAll(bytes.subarray(at), readId);
 }
 

@@ -30,6 +30,7 @@ export interface PingDeps {
   readonly relayService:
     | undefined
     | {
+        hostsOffering(prefix: Uint8Array): readonly ContactId[];
         readonly hosts: {
           /** Forwards the PING if we relay for the id's host and the asker is not that host. Never rejects. */
           ping(id: ContactId, asker: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined;
@@ -47,7 +48,7 @@ export interface PingDeps {
 }
 
 export function answerPing(
-  { requestId, id, digests, question, has, poll, suspect, probe, book }: Ping,
+  { requestId, id, digests, question, has, poll, suspect, probe, book, offerPrefix }: Ping,
   asker: Session,
   {
     self,
@@ -78,6 +79,8 @@ export function answerPing(
     });
     return (probe ? indirectProbes.probe(suspect) : undefined)?.then(report) ?? report();
   }
+  if (offerPrefix !== undefined)
+    return { type: 'pong', requestId, offering: relayService?.hostsOffering(offerPrefix) ?? [] };
   const node = self.contact;
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
   const pong = (answer?: HostAnswer): Pong => shortenPong({ type: 'pong', requestId, ...answer }, has);

@@ -1,10 +1,13 @@
 // The services of a relay: it passes PINGs on to hosts that cannot be dialled, forwards their contacts, and
 // runs finds for nodes that have fewer transports.
 
+import type { Runtime } from '../../../base/contracts/runtime.js';
 import { Refusal } from '../../../base/errors.js';
-import type { ContactId } from '../../../base/id/contact-id.js';
+import { utf8 } from '../../../base/id/bytes.js';
+import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
+import { picked } from '../../../base/runtime/random.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Exact, Freshness, HostAnswer, Question } from '../../../base/wire/messages.js';
 import { reachOf } from '../../../base/wire/reach.js';
@@ -12,6 +15,7 @@ import { findNodeOf } from '../../../net/rpc/client.js';
 import type { Session } from '../../../net/session/session.js';
 import type { Arbitration } from '../../arbitration/arbitrate.js';
 import { copyToWire } from '../../entities/confirm/wire-copies.js';
+import { isHostCopy } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { RelayHooks } from '../../entities/hooks.js';
 import { announceFor, withdraw } from '../../entities/registrar/publish/announce.js';
@@ -25,6 +29,9 @@ export type RelayServiceDeps = Pick<
   'options' | 'self' | 'alarms' | 'arbitration' | 'contacts' | 'routing' | 'lookupRunner' | 'finder'
 >;
 
+/** Each answer is a new random sample, so that new actors spread over all hosts. */
+const OFFERS_IN_ANSWER = 8;
+
 export class RelayService implements RelayHooks {
   readonly hosts: RelayedHosts;
   readonly #forwarder: Forwarder;
@@ -33,13 +40,16 @@ export class RelayService implements RelayHooks {
   readonly #idsToPrompt = new WeakMap<Session, Set<ContactId>>();
   readonly #arbitration: Arbitration;
   readonly #alarms: RelayServiceDeps['alarms'];
+  readonly #runtime: Runtime;
 
   constructor(deps: RelayServiceDeps) {
     const { alarms, arbitration, self } = deps;
     const { runtime } = deps.options;
     this.#arbitration = arbitration;
     this.#alarms = alarms;
-    this.hosts = new RelayedHosts(self.contact.id, () => runtime.now(), deps.options.maxSessions);
+    this.#runtime = runtime;
+    const replicasOf = (id: ContactId) => deps.contacts.held.copiesOf(id).filter(isHostCopy);
+    this.hosts = new RelayedHosts(self.contact.id, () => runtime.now(), deps.options.maxSessions, replicasOf);
     this.finds = new FindsForOthers((id, options, signal) => findForOtherNode(id, options, signal, deps));
     this.#forwarder = new Forwarder({
       now: () => runtime.now(),
@@ -53,6 +63,19 @@ export class RelayService implements RelayHooks {
 
   askHost(id: ContactId, question?: Question): Promise<HostAnswer> | Refusal | undefined {
     return this.hosts.ping(id, undefined, question);
+  }
+
+  /** A few connected hosts that have registered the id made of the prefix and the text of their node id. */
+  hostsOffering(prefix: Uint8Array): readonly ContactId[] {
+    const offering: ContactId[] = [];
+    const { hostIds } = this.hosts;
+    for (const host of picked(this.#runtime, hostIds, hostIds.length)) {
+      const offer = Uint8Array.of(...prefix, ...utf8(host));
+      if (offer.length > limits.idBytes || this.hosts.routeOf(contactIdOfBytes(offer))?.peer?.id !== host)
+        continue;
+      if (offering.push(host) === OFFERS_IN_ANSWER) break;
+    }
+    return offering;
   }
 
   /** Whether a connected host has announced exactly this contact and has not withdrawn it. */

@@ -3,6 +3,9 @@
 //
 // During a deploy, two client-only processes may have one key. Holders know such twins as one host, and only their relays
 // can tell them apart, by their sessions. Invariant: a relay passes on a denial only if all of a key's processes deny.
+//
+// The routes are few, and a host may have many thousands of actors. So an id without a route goes to the host of the
+// relay's own replica. In a group with no more listening nodes than `replicas`, that covers every id.
 
 import { Refusal } from '../../../base/errors.js';
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
@@ -12,11 +15,15 @@ import { relaysOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { HostAnswer, Question } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
+import type { HostCopy } from '../../entities/contacts/copy.js';
 
 export interface RelayedHost {
   readonly session: Session;
   readonly contact: EncodedContact;
 }
+
+/** The replicas of an id that this node holds. */
+export type ReplicasOf = (id: ContactId) => readonly HostCopy[];
 
 /** With more sessions of one key, the oldest is no longer asked. */
 const MAX_PROCESSES_PER_KEY = 4;
@@ -28,6 +35,7 @@ export class RelayedHosts {
   readonly maxIds: number;
   readonly #now: () => number;
   readonly #ownId: ContactId;
+  readonly #replicasOf: ReplicasOf;
   // The host of each relayed id. Above `maxIds` entries, the host with the most ids loses its oldest
   // id.
   readonly #routes = new LazyMap<ContactId, RelayedHost>();
@@ -39,10 +47,16 @@ export class RelayedHosts {
   // PINGs in flight per requester. At most `maxSessions` entries, each up to limits.requestsInFlightPerPeer.
   readonly #pingsInFlight = new LazyMap<Session, number>();
 
-  constructor(ownId: ContactId, now: () => number, maxSessions: number = limits.sessions) {
+  constructor(
+    ownId: ContactId,
+    now: () => number,
+    maxSessions: number = limits.sessions,
+    replicasOf: ReplicasOf = () => [],
+  ) {
     this.maxIds = Math.floor(limits.relayedIds * Math.max(1, maxSessions / limits.sessions));
     this.#now = now;
     this.#ownId = ownId;
+    this.#replicasOf = replicasOf;
   }
 
   get size(): number {
@@ -53,6 +67,11 @@ export class RelayedHosts {
     return [...this.#idsBySession.keys()];
   }
 
+  /** The node ids of the connected hosts. */
+  get hostIds(): readonly ContactId[] {
+    return [...this.#sessionsOfHost.keys()];
+  }
+
   /**
    * Accepts the session's peer as a host that this node relays for, and remembers the session. Returns false if
    * the peer has an address of its own, or if the contact does not name this node as a relay.
@@ -61,10 +80,13 @@ export class RelayedHosts {
     const peer = session.peer as EncodedContact;
     const hasOwnAddress = peer.contact.transport !== undefined;
     if (hasOwnAddress) return false;
-    const namesThisRelay = relaysOf(contact).some(({ via }) => via === this.#ownId);
-    if (!namesThisRelay) return false;
+    if (!this.#isNamedIn(contact)) return false;
     this.#addSession(session);
     return true;
+  }
+
+  #isNamedIn(contact: EncodedContact): boolean {
+    return relaysOf(contact).some(({ via }) => via === this.#ownId);
   }
 
   #addSession(session: Session): void {
@@ -102,6 +124,16 @@ export class RelayedHosts {
 
   get(id: ContactId): RelayedHost | undefined {
     return this.#routes.get(id);
+  }
+
+  /** The session to which a PING for the id goes, unless it names a host. */
+  routeOf(id: ContactId): Session | undefined {
+    const routed = this.#routes.get(id);
+    if (routed !== undefined || this.#sessionsOfHost.size === 0) return routed?.session;
+    const [latest] = this.#replicasOf(id)
+      .filter(({ host, contact }) => host && this.#sessionsOfHost.has(host) && this.#isNamedIn(contact))
+      .sort((a, b) => b.stamp - a.stamp);
+    return latest?.host && this.sessionOf(latest.host);
   }
 
   sessionOf(host: ContactId): Session | undefined {
@@ -149,7 +181,7 @@ export class RelayedHosts {
     requester: Session | undefined,
     host: ContactId | undefined,
   ): readonly Session[] {
-    const routed = this.#routes.get(id)?.session;
+    const routed = host === undefined ? this.routeOf(id) : this.#routes.get(id)?.session;
     if (host === undefined) return routed === undefined ? [] : [routed];
     // A process that asks for its twins must be found by them too, even before it has announced anything.
     if (requester?.isProved && requester.peer?.id === host && requester.peer.addresses.length === 0)

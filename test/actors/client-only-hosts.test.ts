@@ -1,0 +1,107 @@
+import { expect } from 'chai';
+import { type ActorsOptions, actors } from '../../src/actors/index.js';
+import { Reachability } from '../../src/actors/reachability/reachability.js';
+import { limits } from '../../src/base/limits.js';
+import type { Contact } from '../../src/index.js';
+import { expectCode } from '../support/expect-code.js';
+import { SimulatedGroup } from '../support/simulated-group.js';
+import { type Host, ownerAt } from './with-hosts.js';
+
+const LISTENING = ['node-0', 'node-1', 'node-2'];
+const LEASE_MS = 5_000;
+
+type Start = (host: string, options?: Partial<ActorsOptions<string>>) => Promise<Host>;
+
+const behindRelays = (scenario: (start: Start, group: SimulatedGroup) => Promise<void>) => () =>
+  new SimulatedGroup(1, { quorum: 2, maxLeaseMs: LEASE_MS }).run(async (group) => {
+    await group.startMany(LISTENING.length);
+    await group.runtime.sleep(3 * LEASE_MS);
+    const start: Start = async (host, options) => {
+      const node = group.byName.get(host) ?? (await group.start(host, LISTENING, { listen: false }));
+      const rooms = actors(node, { prefix: 'room/', data: { host }, activate: () => host, ...options });
+      await group.runtime.sleep(100);
+      return rooms;
+    };
+    await scenario(start, group);
+  });
+
+const hostOf = ({ data }: Contact) => (data as { host: string }).host;
+
+describe('a client-only host of actors', () => {
+  it(
+    'gets the new actors of a draining host, a full host and a gateway',
+    behindRelays(async (start) => {
+      const [draining, full] = [await start('draining'), await start('full', { maxActors: 1 })];
+      const gateway = await start('gateway', { maxActors: 0 });
+      await start('other-kind', { prefix: 'cart/' });
+      await start('spare');
+      await Promise.all([draining.drain(), full.locate('own')]);
+      for (const host of [draining, full, gateway]) expect(await ownerAt(host)).to.equal('spare');
+    }),
+  );
+
+  it(
+    'is found by the only node that it is connected to',
+    behindRelays(async (start, group) => {
+      const gateway = await start('node-0', { maxActors: 0 });
+      await start('spare');
+      group.kill('node-1');
+      group.kill('node-2');
+      expect(await ownerAt(gateway)).to.equal('spare');
+    }),
+  );
+
+  it(
+    'gets no actors after it has drained or vanished',
+    behindRelays(async (start, group) => {
+      const [gateway, drained] = [await start('gateway', { maxActors: 0 }), await start('drained')];
+      await start('vanished');
+      await drained.drain();
+      group.kill('vanished', { silent: true });
+      await expectCode(gateway.locate('a'), 'ERR_NO_ENDPOINT');
+    }),
+  );
+
+  it(
+    'gets its share of the actors, among more hosts than a relay names at once',
+    behindRelays(async (start, group) => {
+      const gateway = await start('gateway', { maxActors: 0 });
+      for (let i = 0; i < 30; i++) await start(`host-${i}`);
+      const picked = new Set<unknown>();
+      for (let i = 0; i < 300; i++, await group.runtime.sleep(200)) picked.add(await ownerAt(gateway));
+      expect(picked.size).to.equal(30);
+    }),
+  );
+
+  it(
+    'stands aside if a caller complains and two other hosts cannot reach it',
+    behindRelays(async (start, group) => {
+      const [owner, caller] = [await start('owner'), await start('caller'), await start('third')];
+      const reachabilityAt = (host: string) => Reachability.allAt(group.get(host))[0] as Reachability;
+      const witnesses = new Set<string>();
+      reachabilityAt('owner').endpoints.add({
+        ask: async (witness) => witnesses.add(hostOf(witness)) && false,
+        overloadedAt: () => Number.NEGATIVE_INFINITY,
+      });
+      await owner.locate('a');
+      const contact = await group.get('caller').find({ name: 'room/a' });
+      reachabilityAt('caller').complain(contact as Contact, 'unreached');
+      await group.runtime.sleep(2 * LEASE_MS);
+      expect([...witnesses]).to.have.members(['caller', 'third']);
+      expect(owner.readiness().reasons.map(({ name }) => name)).to.deep.equal(['unreachable']);
+      expect(await ownerAt(caller)).to.equal('caller');
+    }),
+  );
+
+  it(
+    'confirms more actors than a relay has routes for @slow',
+    behindRelays(async (start, group) => {
+      const [owner, gateway] = [await start('owner'), await start('gateway', { maxActors: 0 })];
+      await start('spare');
+      const names = Array.from({ length: limits.relayedIdsPerSession + 10 }, (_, i) => `a${i}`);
+      for (const name of names) await owner.locate(name);
+      await group.runtime.sleep(1_000);
+      for (const name of names.slice(-20)) expect(await ownerAt(gateway, name)).to.equal('owner');
+    }),
+  );
+});
