@@ -1,12 +1,14 @@
 // Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
 import type { ContactId } from '../base/id/contact-id.js';
+import { localViewOf } from '../base/local-view.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
 import { hasStates } from '../cluster/list/runs.js';
 import { isLiving } from '../cluster/members/state.js';
 import { whyOutside } from '../cluster/twins/twins.js';
 import { type Disgover, DisgoverError, type Runtime } from '../index.js';
+import type { AgentDeps } from './deps.js';
 
 /** This long after its start, the agent treats the list that it has as complete. Untried seeds renew the wait. */
 const WAIT_MS = 30_000;
@@ -29,6 +31,13 @@ export interface ReadinessDeps {
   readonly mayBeAlone: boolean;
   /** The operator has said that the agent is alone. */
   readonly expectsNone: boolean;
+}
+
+export type ProbeDeps = Pick<AgentDeps, 'cluster' | 'store' | 'whyNotReady'>;
+
+interface ProbeFailure {
+  readonly status: string;
+  readonly error: DisgoverError;
 }
 
 /** Why the other members keep the agent out, if they do. Its list is then out of date. */
@@ -108,14 +117,23 @@ function whyRefused({ cluster, rows, expectsNone }: ReadinessDeps): string | und
 }
 
 /**
- * Why the node does not count for new claims yet, if it does not. This fails only the readiness probes, so that a deploy
- * waits. DNS and all reads work meanwhile.
+ * Why the agent fails its readiness probes, if it does, with its `status` in `/v1/health`. An agent with `max_lease` fails
+ * them while it does not count for new claims, so that a deploy waits. DNS, reads and writes work meanwhile.
  */
-export function whyYoung(node: Disgover): DisgoverError | undefined {
-  const young = node.readiness().reasons.find(({ name }) => name === 'young');
-  return (
-    young && new DisgoverError('NOT_READY', young.message.replace(/maxLeaseMs: (\d+)/, 'max_lease: $1ms'))
-  );
+export function probeFailure({ cluster: { node }, store, whyNotReady }: ProbeDeps): ProbeFailure | undefined {
+  const reasons = localViewOf(node).maxLeaseMs === undefined ? [] : node.readiness().reasons;
+  const errorOf = (name: string) => {
+    const message = reasons.find((reason) => reason.name === name)?.message;
+    return message && new DisgoverError('NOT_READY', message.replace(/maxLeaseMs: (\d+)/, 'max_lease: $1ms'));
+  };
+  const errors = {
+    waiting: whyNotReady(),
+    'read-only': store.error,
+    young: errorOf('young'),
+    'below-quorum': errorOf('belowQuorum'),
+  };
+  for (const [status, error] of Object.entries(errors)) if (error) return { status, error };
+  return undefined;
 }
 
 /** The warning of an agent that reaches less than half of the members that have not left. */

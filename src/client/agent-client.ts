@@ -96,7 +96,7 @@ export interface Routing {
 export interface Health {
   /**
    * `ok`; `waiting` while the agent lacks the list of its cluster; `read-only` while it cannot store; `young` while it does
-   * not count for new claims yet.
+   * not count for new claims yet; `below-quorum` while it has `max_lease` and reaches too few nodes.
    */
   readonly status: string;
   /** The error that explains a status other than `ok`. */

@@ -7,7 +7,7 @@ import { getPath, tryDecodeURIComponent } from 'hono/utils/url';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
 import type { AgentDeps } from '../deps.js';
-import { whyYoung } from '../readiness.js';
+import { type ProbeDeps, probeFailure } from '../readiness.js';
 import { failure, type Reply, reply } from './answer.js';
 import { Call } from './call.js';
 import type { Parameters } from './query.js';
@@ -18,7 +18,7 @@ type Run = (call: Call) => Reply | Promise<Reply>;
 /** `path`: a pattern of Hono. With `query`, other parameters are refused. The first matching route runs. */
 export type AddRoute = (method: (typeof METHODS)[number], path: string, run: Run, query?: Parameters) => void;
 
-type DispatcherDeps = Pick<AgentDeps, 'cluster' | 'log' | 'state' | 'store' | 'whyNotReady'>;
+type DispatcherDeps = ProbeDeps & Pick<AgentDeps, 'log' | 'state'>;
 
 export class Dispatcher {
   readonly #deps: DispatcherDeps;
@@ -67,9 +67,8 @@ export class Dispatcher {
 
   /** HAProxy checks with OPTIONS by default. That needs no token, so the answer has only the status of `/v1/health`. */
   #passesCheck(path: string): boolean {
-    const { cluster, state, whyNotReady, store } = this.#deps;
     if (path === '/v1/live') return true;
-    return state === 'ready' && (whyNotReady() ?? store.error ?? whyYoung(cluster.node)) === undefined;
+    return this.#deps.state === 'ready' && probeFailure(this.#deps) === undefined;
   }
 
   #failure(error: unknown): Reply {

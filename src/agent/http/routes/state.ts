@@ -1,6 +1,6 @@
 // Routes that report the state of this agent: health, routing table, bootstrap. One reloads it.
 
-import { whyMinority, whyYoung } from '../../readiness.js';
+import { probeFailure, whyMinority } from '../../readiness.js';
 import { version } from '../../version.js';
 import { warningsOf } from '../../warnings.js';
 import { json } from '../answer.js';
@@ -11,9 +11,9 @@ const joinState = { type: 'string', enum: ['joining', 'joined', 'alone', 'isolat
 const anyObject = { type: 'object' };
 
 const health = object({
-  status: { enum: ['ok', 'starting', 'closing', 'waiting', 'read-only', 'young'] },
+  status: { enum: ['ok', 'starting', 'closing', 'waiting', 'read-only', 'young', 'below-quorum'] },
   'code?': text,
-  'message?': { ...text, description: 'Why the agent is `waiting`, `read-only` or `young`.' },
+  'message?': { ...text, description: 'Why the agent is `waiting`, `read-only`, `young` or `below-quorum`.' },
   'warning?': {
     ...text,
     description: 'The agent serves, but reaches less than half of the members that it knows.',
@@ -69,17 +69,16 @@ export const stateRoutes: readonly Route[] = [
       200: { description: 'The agent is ready.', schema: health },
       503: {
         description:
-          'The agent is starting or stopping, does not know the list, cannot write its data, or does not count for claims yet.',
+          'The agent is starting or stopping, does not know the list, cannot write its data, or does not count for claims.',
         schema: health,
       },
     },
     run: (_call, deps) => {
-      const { node, cluster, name, state, runtime, startedAt, store, whyNotReady } = deps;
+      const { node, cluster, name, state, runtime, startedAt } = deps;
       const warnings = warningsOf(deps);
-      const causes = { waiting: whyNotReady(), 'read-only': store.error, young: whyYoung(node) };
-      const [trouble, error] = Object.entries(causes).find(([, cause]) => cause !== undefined) ?? [];
+      const { status = 'ok', error } = probeFailure(deps) ?? {};
       const body = {
-        status: state === 'ready' ? (trouble ?? 'ok') : state,
+        status: state === 'ready' ? status : state,
         ...(error && { code: error.code, message: error.message }),
         warning: whyMinority(cluster),
         ...(warnings.length > 0 && { warnings }),

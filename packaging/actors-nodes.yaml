@@ -1,0 +1,128 @@
+# The three listening nodes of a group of actors. actors-hosts.yaml has its hosts.
+# docs/actors/production.md says how to make the image and the Secret `shop`, and what to change for five nodes.
+apiVersion: v1
+kind: Service
+metadata: { name: shop-nodes }
+spec:
+  # Gives each pod a name, also before it is ready: no node is ready until it has reached a quorum.
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: shop-node }
+  ports:
+    - { name: disgover, port: 6742 }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: shop-node }
+spec:
+  # A young node is not ready, so the next eviction waits until it counts for claims.
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: shop-node }
+---
+# A StatefulSet starts a pod's replacement only when the old pod has stopped. A Deployment would also replace a pod that is
+# only cut off, and a name could then have two owners. Never autoscale these pods, and never delete one with --force.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: shop-node }
+spec:
+  serviceName: shop-nodes
+  # Must stay below twice the quorum.
+  replicas: 3
+  # The first pod cannot become ready alone. Updates still replace one pod at a time, and wait until it is ready.
+  podManagementPolicy: Parallel
+  # Gives the hosts time to learn a pod's new address before the next pod stops.
+  minReadySeconds: 10
+  selector:
+    matchLabels: { app.kubernetes.io/name: shop-node }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: shop-node }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      # An agent says goodbye and exits within 5 seconds. With 0, Kubernetes would not wait until the pod has stopped.
+      terminationGracePeriodSeconds: 30
+      # Without a time limit, a pod whose machine is cut off is not evicted, and goes on when the machine returns.
+      tolerations:
+        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute }
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app.kubernetes.io/name: shop-node }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: shop-node }
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 1000
+        # Leaves the mode of the agent's private key alone.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: agent
+          image: disgover:0.8.0
+          args:
+            # A new pod has a new address. Peers know it by its key, and seeds are resolved at each connection.
+            - --listen=tcp://$(POD_IP):6742
+            - --seed=tcp://shop-node-0.shop-nodes:6742
+            - --seed=tcp://shop-node-1.shop-nodes:6742
+            - --seed=tcp://shop-node-2.shop-nodes:6742
+            - --group=shop-production
+            - --secret-file=/etc/disgover/secret
+            - --require-identity
+            - --quorum=2
+            - --max-lease=10s
+          env:
+            - name: POD_IP
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
+          ports:
+            - { name: disgover, containerPort: 6742 }
+          # The HTTP interface listens only on loopback, where it needs no token. So the probes run inside the container.
+          startupProbe:
+            exec: &live
+              command:
+                - node
+                - --eval
+                - "fetch('http://127.0.0.1:8642/v1/live').then(({ ok }) => process.exit(ok ? 0 : 1))"
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 60
+          livenessProbe:
+            exec: *live
+            timeoutSeconds: 5
+          # Fails while the node is young or below its quorum.
+          readinessProbe:
+            exec:
+              command:
+                - node
+                - --eval
+                - "fetch('http://127.0.0.1:8642/v1/health').then(({ ok }) => process.exit(ok ? 0 : 1))"
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: { cpu: 250m, memory: 256Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/disgover }
+            - { name: secret, mountPath: /etc/disgover, readOnly: true }
+      volumes:
+        - name: secret
+          secret:
+            secretName: shop
+            items: [{ key: secret, path: secret }]
+  # For the node's key.
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 1Gi }
