@@ -20,9 +20,15 @@ export function readConfig(env: NodeJS.ProcessEnv) {
   const ip = required('HOST_IP');
   const port = integer('PORT', 8080);
   const leaseMs = integer('LEASE_MS', 10_000);
+  // With separate listening nodes, hosts do not count for the quorum, so their number is free.
+  const isClientOnly = Boolean(env.LISTENING_NODES);
+  if (isClientOnly && env.HOSTS) throw new Error('set either HOSTS or LISTENING_NODES');
+  const sizeName = isClientOnly ? 'LISTENING_NODES' : 'HOSTS';
+  const nodes = integer(sizeName, 5, 1);
+  const majority = Math.floor(nodes / 2) + 1;
   // Five hosts with a quorum of four survive one failure, and leave room for two more hosts in a deploy.
-  const [hosts, quorum] = [integer('HOSTS', 5), integer('QUORUM', 4)];
-  if (quorum > hosts) throw new Error(`QUORUM must be at most the ${hosts} HOSTS, got ${quorum}`);
+  const quorum = isClientOnly ? integer('QUORUM', majority, majority) : integer('QUORUM', 4);
+  if (quorum > nodes) throw new Error(`QUORUM must be at most the ${nodes} ${sizeName}, got ${quorum}`);
   return {
     ip,
     port,
@@ -32,7 +38,9 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     group: required('GROUP'),
     secretFile: required('SECRET_FILE'),
     seeds: seedsOfEnvironment({ DISGOVER_SEEDS: required('SEEDS') }),
-    hosts,
+    isClientOnly,
+    /** How many hosts start together. Client-only hosts wait for their quorum instead. */
+    hosts: isClientOnly ? undefined : nodes,
     quorum,
     leaseMs,
     // With the quorum, this rules out two owners. 0 turns it off, so that a host for development need not wait.

@@ -18,7 +18,7 @@ process.on('uncaughtExceptionMonitor', (err) => logger.fatal({ err }, 'host cras
 const stopRequested = new Promise((resolve) => process.on('SIGTERM', resolve).once('SIGINT', resolve));
 
 const host = await startHost(config, logger, {
-  transport: tcp({ host: config.ip, port: config.nodePort }),
+  transport: tcp(config.isClientOnly ? { listen: false } : { host: config.ip, port: config.nodePort }),
   secret: await loadSecrets(config.secretFile, { onWarning: ({ message }) => logger.warn(message) }),
 });
 const { node, server, registry } = host;

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { BootstrapSource } from 'disgover';
+import { type BootstrapSource, Disgover } from 'disgover';
 import type { Actors } from 'disgover/actors';
 import { memory } from 'disgover/transports/memory';
 import { pino } from 'pino';
@@ -18,10 +18,14 @@ import { SimulatedGroup } from '../../support/simulated-group.js';
 type Host = BareHost & { readonly rooms: Actors<unknown> };
 
 const MINUTE = 60_000;
+const CLIENT_ONLY_HOSTS = 2;
+const SECRET = new Uint8Array(32).map((_, i) => i);
 const seedOf = (ip: string) => `memory://${ip}:6742`;
 const ipsOf = (count: number, subnet = 0) =>
   Array.from({ length: count }, (_, i) => `10.0.${subnet}.${i + 1}`);
 const ENV = { HOST_IP: '10.0.0.1', GROUP: 'shop', SECRET_FILE: 'unused', SEEDS: ipsOf(3).map(seedOf).join() };
+const LISTENING_IPS = ipsOf(3, 9);
+const CLIENT_ONLY = { LISTENING_NODES: '3', SEEDS: LISTENING_IPS.map(seedOf).join() };
 
 /** The example's hosts in virtual time, with clients and a Prometheus. */
 class Deployment {
@@ -35,6 +39,7 @@ class Deployment {
   readonly targets = new Set<string>();
   readonly #env: NodeJS.ProcessEnv;
   readonly #isOfPods: boolean;
+  readonly #listening: Disgover[] = [];
   #isOver = false;
 
   /** Pods find each other through a list like that of DNS, and the address of a deleted pod is silent. */
@@ -46,17 +51,20 @@ class Deployment {
   /** Starts all hosts within a few seconds, and runs the story under traffic. */
   run(story: (ips: string[]) => Promise<void>): Promise<void> {
     const { runtime } = this;
-    const ips = ipsOf(readConfig(this.#env).hosts);
+    const { hosts = CLIENT_ONLY_HOSTS, isClientOnly } = readConfig(this.#env);
+    const ips = ipsOf(hosts);
+    const listening = isClientOnly ? LISTENING_IPS : [];
     const whole = async () => {
       const loops = [this.#repeat(SCRAPE_MS, () => this.#scrape()), this.#repeat(1_000, () => this.#call())];
       try {
-        await Promise.all(ips.map((ip) => this.start(ip)));
+        await Promise.all([...listening.map((ip) => this.#listen(ip)), ...ips.map((ip) => this.start(ip))]);
         await runtime.sleep(MINUTE);
         await story(ips);
       } finally {
         this.#isOver = true;
         await Promise.all(loops);
         await Promise.all([...this.hosts.keys()].map((ip) => this.stop(ip)));
+        await Promise.all(this.#listening.map((node) => node.close()));
       }
     };
     return runtime.run(whole, { maxMs: 120 * MINUTE });
@@ -70,8 +78,8 @@ class Deployment {
     const config = readConfig({ ...this.#env, HOST_IP: ip });
     const options = { level: 'warn', base: { ip }, timestamp: () => `,"time":${runtime.now()}` };
     const host = await startHost(config, pino(options, { write: (line) => this.problems.push(line) }), {
-      transport: memory({ network, host: ip, port: config.nodePort }),
-      secret: new Uint8Array(32).map((_, i) => i),
+      transport: memory({ network, host: ip, port: config.nodePort, listen: !config.isClientOnly }),
+      secret: SECRET,
       runtime: this.nodes.processOf(ip),
       ...(this.#isOfPods && { seeds: [this.#podList()] }),
     });
@@ -95,6 +103,17 @@ class Deployment {
 
   get ready(): Host[] {
     return [...this.hosts.values()].filter((host) => host.readiness().isReady);
+  }
+
+  async #listen(ip: string): Promise<void> {
+    const { group, seeds, quorum, maxLeaseMs, nodePort: port } = readConfig(this.#env);
+    const node = await Disgover.start({
+      ...{ group, seeds, quorum, maxLeaseMs, secret: SECRET, requireIdentity: true },
+      transport: memory({ network: this.nodes.network, host: ip, port }),
+      runtime: this.nodes.processOf(ip),
+      logger: pino({ level: 'silent' }),
+    });
+    this.#listening.push(node);
   }
 
   #podList(): BootstrapSource {
@@ -132,6 +151,20 @@ describe('the production example', () => {
       expect(() => readConfig({ ...ENV, TRUSTED_PROXIES: '10.0.1.0/' })).to.throw('TRUSTED_PROXIES');
     });
 
+    it('takes a majority of the listening nodes as its quorum, and refuses less', () => {
+      const quorumOf = (env: NodeJS.ProcessEnv) => readConfig({ ...ENV, ...env }).quorum;
+      expect(['1', '3', '4', '5'].map((n) => quorumOf({ LISTENING_NODES: n }))).to.deep.equal([1, 2, 3, 3]);
+      expect(quorumOf({ LISTENING_NODES: '5', QUORUM: '4' })).to.equal(4);
+      for (const QUORUM of ['2', '6'])
+        expect(() => quorumOf({ LISTENING_NODES: '5', QUORUM })).to.throw('QUORUM');
+      for (const env of [
+        { LISTENING_NODES: '0' },
+        { LISTENING_NODES: 'yes' },
+        { LISTENING_NODES: '3', HOSTS: '3' },
+      ])
+        expect(() => quorumOf(env)).to.throw('LISTENING_NODES');
+    });
+
     it('trusts only the listed proxies', () => {
       const addresses = ['10.0.1.9', 'fd00::9', '10.0.2.9', ''];
       const { trustProxy } = readConfig({ ...ENV, TRUSTED_PROXIES: '10.0.1.0/24, fd00::/64' });
@@ -164,6 +197,25 @@ describe('the production example', () => {
       await started;
       expect(group.ready).to.have.length(1);
     });
+  });
+
+  it('keeps one job and one of each actor while client-only hosts are added and removed', async () => {
+    const group = new Deployment('machines', CLIENT_ONLY);
+    const countOf = async (metric: string) => {
+      const texts = await Promise.all(Array.from(group.hosts.values(), ({ registry }) => registry.metrics()));
+      return texts.filter((text) => text.includes(metric)).length;
+    };
+    await group.run(async (first) => {
+      const added = ipsOf(10, 1);
+      await Promise.all(added.map((ip) => group.start(ip)));
+      expect(group.ready).to.have.length(first.length + added.length);
+      for (const ip of [...first, ...added.slice(2)]) await group.stop(ip);
+      await group.runtime.sleep(MINUTE);
+      expect(await countOf('disgover_job_running{name="report"} 1')).to.equal(1);
+      const places = await Promise.all(group.ready.map(({ rooms }) => rooms.locate('lobby')));
+      expect(places.map(({ isMine }) => isMine).sort()).to.deep.equal([false, true]);
+    });
+    expect(group.problems).to.deep.equal([]);
   });
 
   describe('with its alert rules', () => {
