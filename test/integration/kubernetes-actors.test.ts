@@ -53,7 +53,9 @@ describe('the manifests of a group that scales', () => {
           .items.filter(({ spec }: { spec: object }) => JSON.stringify(spec).includes(selector))
           .map(({ kind, metadata }: V1Secret) => `${kind}/${metadata?.name}`),
       );
-    const [ofNodes, ofHosts] = [nodes, hosts].map(({ spec }) => JSON.stringify(spec?.template.metadata?.labels));
+    const [ofNodes, ofHosts] = [nodes, hosts].map(({ spec }) =>
+      JSON.stringify(spec?.template.metadata?.labels),
+    );
     expect(await namesOf(ofNodes as string)).to.deep.equal([
       `Service/${nodes.spec?.serviceName}`,
       'PodDisruptionBudget/shop-node',
@@ -64,7 +66,8 @@ describe('the manifests of a group that scales', () => {
   });
 
   it("run the manual's command for a listening node", () => {
-    const withoutPlaces = (text: string) => text.replace(/\S*(?:tcp:|secret)(?<!--secret)\S*/g, '').split(/\s+/);
+    const withoutPlaces = (text: string) =>
+      text.replace(/\S*(?:tcp:|secret)(?<!--secret)\S*/g, '').split(/\s+/);
     const manual = sample('listening-node').replace('disgover agent', '').replaceAll('\\', '').trim();
     const manifest = containerOf(nodes).args?.join(' ').replaceAll('=', ' ') as string;
     expect(withoutPlaces(manifest)).to.deep.equal(withoutPlaces(manual));

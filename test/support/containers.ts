@@ -13,12 +13,16 @@ import { Namespaces } from './namespaces.js';
 export interface Container {
   /** The host name, and the other names of its address. */
   readonly names: readonly string[];
-  /** What follows the image's entry point. */
+  /** Replaces the entry point `disgover agent`. */
+  readonly command?: readonly string[] | undefined;
+  /** What follows the entry point. */
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   /** The content of mounted files, by their paths below /etc/disgover. */
   readonly files?: Readonly<Record<string, string>>;
 }
+
+export const addressOf = (container: number): string => `10.77.0.${container + 1}`;
 
 const ENTER = 'mount --bind "$1" /etc/hosts && echo "$2" > /proc/sys/kernel/hostname && shift 2 && exec "$@"';
 
@@ -31,7 +35,7 @@ export class Containers {
   constructor(all: readonly Container[]) {
     this.#all = all;
     this.#namespaces = new Namespaces(all.length);
-    const hosts = all.map(({ names }, i) => `10.77.0.${i + 1} ${names.join(' ')}\n`);
+    const hosts = all.map(({ names }, i) => `${addressOf(i)} ${names.join(' ')}\n`);
     writeFileSync(join(this.#folder, 'hosts'), `127.0.0.1 localhost\n${hosts.join('')}`);
     for (const [path, text] of all.flatMap(({ files = {} }) => Object.entries(files))) {
       mkdirSync(dirname(this.#moved(path)), { recursive: true });
@@ -39,11 +43,11 @@ export class Containers {
     }
   }
 
-  /** Starts all agents at once, and resolves when each has printed its addresses. */
-  async start(): Promise<void> {
-    const starts = this.#all.map(async ({ args }, i) => {
-      const command = this.#enter(i, ['node', main, 'agent', ...args]);
-      const child = spawn('ip', command, { env: this.#env(i), stdio: ['ignore', 'pipe', 'pipe'] });
+  /** Starts all programs at once, and resolves when each has printed a line. */
+  async start(cwd?: string): Promise<void> {
+    const starts = this.#all.map(async ({ command: entry = ['node', main, 'agent'], args }, i) => {
+      const command = this.#enter(i, [...entry, ...args]);
+      const child = spawn('ip', command, { cwd, env: this.#env(i), stdio: ['ignore', 'pipe', 'pipe'] });
       let log = '';
       child.stderr.on('data', (text) => {
         log += text;
@@ -54,6 +58,14 @@ export class Containers {
       if (typeof line !== 'string') throw new Error(`the agent has ended: ${log}`);
     });
     await Promise.all(starts);
+  }
+
+  /** Sends SIGTERM, and resolves to the exit code. */
+  async stop(i: number): Promise<number | null | undefined> {
+    const agent = this.#agents[i];
+    agent?.child.kill('SIGTERM');
+    await agent?.ended;
+    return agent?.child.exitCode;
   }
 
   /** Runs a command in a container. Resolves to its output, or to `undefined` if it fails. */
@@ -89,7 +101,8 @@ export class Containers {
 
   #env(i: number): NodeJS.ProcessEnv {
     const PATH = `${dirname(process.execPath)}:${process.env.PATH}`;
-    return { PATH, DISGOVER_DATA_DIR: join(this.#folder, `data-${i}`), ...this.#all[i]?.env };
+    const own = Object.entries(this.#all[i]?.env ?? {}).map(([name, value]) => [name, this.#moved(value)]);
+    return { PATH, DISGOVER_DATA_DIR: join(this.#folder, `data-${i}`), ...Object.fromEntries(own) };
   }
 
   #moved(text: string): string {

@@ -1,11 +1,12 @@
-// Makes the containers of a StatefulSet from its pod template, as a kubelet would.
+// Makes the containers of a StatefulSet or a Deployment from its pod template, as a kubelet would.
 
 import type { V1Container, V1Secret, V1StatefulSet } from '@kubernetes/client-node';
-import type { Container } from './containers.js';
+import { addressOf, type Container } from './containers.js';
 
-export function podsOf({ metadata, spec }: V1StatefulSet, secret: V1Secret): Container[] {
+/** `first`: the index of the first pod among all containers. */
+export function podsOf({ metadata, spec }: V1StatefulSet, secret: V1Secret, first = 0): Container[] {
   const { containers: [container] = [], volumes = [] } = spec?.template.spec ?? {};
-  const { args = [], env: variables = [], volumeMounts = [] } = container as V1Container;
+  const { command, args = [], env: variables = [], volumeMounts = [] } = container as V1Container;
   const secretOf = (key: string) => Buffer.from(secret.data?.[key] as string, 'base64').toString();
   const files = volumeMounts.flatMap(({ name, mountPath }) => {
     const { items = [] } = volumes.find((volume) => volume.name === name)?.secret ?? {};
@@ -16,6 +17,7 @@ export function podsOf({ metadata, spec }: V1StatefulSet, secret: V1Secret): Con
     const fields: Record<string, unknown> = {
       'metadata.name': pod,
       'metadata.namespace': metadata?.namespace,
+      'status.podIP': addressOf(first + i),
     };
     const env = Object.fromEntries(
       variables.map(({ name, value, valueFrom: { fieldRef, secretKeyRef } = {} }) => [
@@ -24,7 +26,8 @@ export function podsOf({ metadata, spec }: V1StatefulSet, secret: V1Secret): Con
       ]),
     );
     return {
-      names: [pod, `${pod}.${spec?.serviceName}`],
+      names: spec?.serviceName ? [pod, `${pod}.${spec.serviceName}`] : [pod],
+      command,
       args: args.map((arg) => arg.replace(/\$\((\w+)\)/g, (_, name) => env[name] as string)),
       env,
       files: Object.fromEntries(files),
