@@ -8,7 +8,14 @@ import { type Copy, isHostCopy, isSameHost, NO_STAMP, weakestStatusOf } from './
 export interface ValuesDeps {
   readonly arbitration: Pick<
     Arbitration,
-    'decide' | 'isLeasedSet' | 'isSet' | 'mayBeSet' | 'isKnownToMerge' | 'hasNoRoomFor' | 'areTooLargeToMerge'
+    | 'decide'
+    | 'isLeasedSet'
+    | 'isSet'
+    | 'mayBeSet'
+    | 'isKnownToMerge'
+    | 'hasNoRoomFor'
+    | 'includes'
+    | 'areTooLargeToMerge'
   >;
   readonly admission?: { isSigned(id: string): boolean } | undefined;
 }
