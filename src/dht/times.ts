@@ -62,6 +62,11 @@ export const times = Object.freeze({
    * for the claim, so a claim must collect its votes within this time.
    */
   reservedMs: 5_000,
+  /**
+   * The longest pause after which a host may resume its actors. Copies have a third of their lifetime left when they are
+   * republished, so none expires within this time.
+   */
+  longestPauseMs: limits.registrationMs / 6,
 
   // Watches
   pollMs,

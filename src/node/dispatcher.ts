@@ -30,7 +30,7 @@ export interface DispatcherDeps {
   };
   readonly liveness: Liveness;
   readonly self: { readonly contact: EncodedContact };
-  readonly groupSize: Pick<GroupSize, 'onNodeAdded' | 'reportIfBelowQuorum'>;
+  readonly groupSize: Pick<GroupSize, 'onNodeAdded' | 'onNodeRemoved'>;
   readonly peerReports: PeerReports;
   readonly indirectProbes: { onFailure(): void };
   readonly reports: Reports;
@@ -43,7 +43,7 @@ export interface DispatcherDeps {
   readonly interner: { dropUnused(now: number): void };
   readonly reservations: { dropExpired(): void } | undefined;
   readonly formerOwners: { dropExpired(): void };
-  readonly groupTerms: { onNodeAdded(node: EncodedContact): void } | undefined;
+  readonly groupTerms: { onNodeAdded(node: EncodedContact): void; recount(): void } | undefined;
   readonly books: { dropEmpty(): void } | undefined;
   readonly ledger: { dropExpired(): void } | undefined;
   readonly claims: { readonly size: number; readonly ownerships?: { readonly leases: Leases } };
@@ -94,6 +94,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     formerOwners.dropExpired();
     claims.ownerships?.leases.renewOrExpire();
     if (claims.size === 0) this.#deps.books?.dropEmpty();
+    this.#deps.groupTerms?.recount();
     this.#deps.ledger?.dropExpired();
     registrar.triggers.onTick();
     peers.onTick();
@@ -112,7 +113,8 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
   onRemoved(node: EncodedContact): void {
     const { reports, peers, contacts, registrar, handoff, bootstrap } = this.#deps;
     reports.emitTableChange('nodeRemoved', node);
-    this.#deps.groupSize.reportIfBelowQuorum();
+    this.#deps.groupTerms?.recount();
+    this.#deps.groupSize.onNodeRemoved();
     peers.onRemoved(node);
     contacts.onHostLeft(node);
     registrar.triggers.onTableChanged('removed');

@@ -21,7 +21,13 @@ describe('leaseStartOf', () => {
   const receipts: readonly Receipt[] = times.flatMap((sentAt) =>
     ticksBetween(sentAt, 3).flatMap((receivedAt) =>
       ticksBetween(0, 7).flatMap((listenedMs) =>
-        ticksBetween(0, listenedMs).map((countedMs) => ({ sentAt, receivedAt, listenedMs, countedMs })),
+        ticksBetween(0, listenedMs).map((countedMs) => ({
+          sentAt,
+          receivedAt,
+          listenedMs,
+          countedMs,
+          unbrokenSince: countedMs % 2 ? NEVER : receivedAt,
+        })),
       ),
     ),
   );
@@ -61,7 +67,7 @@ describe('leaseStartOf', () => {
     const hostMs = (1_000 * 0.95) / 1.05;
     const startAfter = (receivedAt: number) =>
       leaseStartOf(
-        [{ sentAt: 0, receivedAt, listenedMs: Infinity, countedMs: 1_000 }],
+        [{ sentAt: 0, receivedAt, listenedMs: Infinity, countedMs: 1_000, unbrokenSince: 0 }],
         { quorum: 1, maxLeaseMs: 1_000 },
         NEVER,
       );

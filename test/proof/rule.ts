@@ -34,7 +34,13 @@ export function countsFor(
   maxLeaseMs: number,
   runsUntil: number,
 ): boolean {
-  const flawless = { sentAt: instant, receivedAt: instant, listenedMs: Infinity, countedMs: Infinity };
+  const flawless = {
+    sentAt: instant,
+    receivedAt: instant,
+    listenedMs: Infinity,
+    countedMs: Infinity,
+    unbrokenSince: NEVER,
+  };
   return rule.leaseStartOf([receipt, flawless], { quorum: 2, maxLeaseMs }, runsUntil, 1) === instant;
 }
 
@@ -78,6 +84,17 @@ export const FLAWS = {
   start: flaw('a node counts from before it started', { forgetsByStarting: false }, { leases: [3, 1] }),
   age: flaw('a young node counts for a new claim', waitingFor(0)),
   longest: flaw('a node is young only for the shorter lease', waitingFor(1), { leases: [3, 1] }),
+  unbroken: flaw(
+    'a lease resumes with pledges that were broken',
+    {
+      leaseStartOf: (receipts, ...rest) =>
+        leaseStartOf(
+          receipts.map((receipt) => ({ ...receipt, unbrokenSince: NEVER })),
+          ...rest,
+        ),
+    },
+    SHORTEST,
+  ),
   late: flaw("a receipt after the lease's end counts as a renewal", {
     leaseStartOf: (receipts, terms, runsUntil, clockRatio) =>
       leaseStartOf(receipts, terms, runsUntil === NEVER ? NEVER : Infinity, clockRatio),

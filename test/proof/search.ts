@@ -1,4 +1,5 @@
-// A breadth-first search of all that two hosts can do with one name, for a state in which both own it.
+// A breadth-first search of all that two hosts can do with one name, for a state in which both own it, or in which one
+// has resumed its lease after the other has owned it.
 
 import { NEVER } from '../../src/dht/features/claim/pledges/rules.js';
 import type { Rule, Size } from './rule.js';
@@ -28,6 +29,8 @@ interface Seats {
 
 interface Group extends Move, Seats {
   readonly before: Group | undefined;
+  /** The host that has a lease, although the other one has won the name since. */
+  readonly replaced?: number | undefined;
 }
 
 export function search(rule: Rule, { nodes, quorum, leases }: Size): Result {
@@ -52,18 +55,25 @@ export function search(rule: Rule, { nodes, quorum, leases }: Size): Result {
         move,
         move.event.type === 'lease' ? quorum : 0,
       )) {
-        const group: Group = { event: move.event, ends: move.ends, sets, votes, before };
-        if (move.ends.every((end) => end > 0)) return resultOf(explain(group, seatSets));
+        const replaced = replacedAfter(move, before);
+        const group: Group = { event: move.event, ends: move.ends, sets, votes, before, replaced };
+        if (replaced !== undefined && (move.ends[replaced] as number) > 0)
+          return resultOf(explain(group, seatSets));
         seen.add(titleOf(move.event));
         addUnlessCovered(group, groups, seatSets);
       }
   return resultOf();
 }
 
+function replacedAfter({ event, ends }: Move, { replaced }: Group): number | undefined {
+  const host = event.type === 'lease' && event.runsUntil === NEVER ? 1 - event.host : replaced;
+  return host !== undefined && ends[host] !== NEVER ? host : undefined;
+}
+
 function* movesFrom(ends: readonly number[], rule: Rule, leases: Size['leases']): Generator<Move> {
   const recede = (end: number, host: number) =>
     end === NEVER ? NEVER : Math.max(end - 1, 1 - (leases[host] as number));
-  yield { event: { type: 'tick' }, ends: ends.map(recede) };
+  yield { event: { type: 'tick', isRunning: ends.map((end) => end > 0) }, ends: ends.map(recede) };
   for (const host of HOSTS) {
     const runsUntil = ends[host] as number;
     const endsWith = (end: number) => ends.map((other, i) => (i === host ? end : other));
@@ -109,6 +119,7 @@ function addUnlessCovered(group: Group, groups: Set<Group>, seatSets: SeatSets):
 /** Whether the leases are the same, and each set of `small` lies in another set of `large`. Seats are interchangeable. */
 function covers(large: Group, small: Group, seatSets: SeatSets): boolean {
   if (large.ends[0] !== small.ends[0] || large.ends[1] !== small.ends[1]) return false;
+  if (large.replaced !== small.replaced) return false;
   const matches = (seat: number, usedBits: number): boolean =>
     seat === small.sets.length ||
     large.sets.some(
@@ -139,7 +150,10 @@ function explain(last: Group, seatSets: SeatSets): string[] {
     for (const [seat, run] of runs.entries())
       lines.push(...(run[i] as string[]).map((text) => `tick ${now}:   node ${seat + 1} ${text}`));
   }
-  return [...lines, `tick ${now}: A and B both own the name`];
+  const fault = last.ends.every((end) => end > 0)
+    ? 'both own the name'
+    : 'both owned the name within one claim';
+  return [...lines, `tick ${now}: A and B ${fault}`];
 }
 
 function titleOf(event: Event): string {

@@ -6,10 +6,21 @@
 // Invariant: a set has exactly the states that some run of the seat reaches through the events so far.
 
 import { createHash } from 'node:crypto';
-import { after, countVotes, type Host, keyOf, type Seat, type SeatModel, type Step } from './seat.js';
+import {
+  after,
+  countVotes,
+  type Host,
+  keyOf,
+  type Seat,
+  type SeatModel,
+  type Step,
+  withRunningLeases,
+} from './seat.js';
 
 export type Event =
-  | { readonly type: 'start' | 'tick' }
+  | { readonly type: 'start' }
+  /** For each host, whether its lease has run in the tick that ends. */
+  | { readonly type: 'tick'; readonly isRunning: readonly boolean[] }
   | { readonly type: 'release'; readonly host: Host }
   | { readonly type: 'lease'; readonly host: Host; readonly instant: number; readonly runsUntil: number };
 
@@ -39,7 +50,7 @@ export class SeatSets {
   readonly #model: SeatModel;
   readonly #states: Seat[] = [];
   readonly #statesByKey = new Map<string, number>();
-  // For each state, the results of the model's steps and ticks.
+  // For each state, the results of the model's steps, and of its ticks with each of the four sets of running leases.
   readonly #afterSteps: (number[] | undefined)[] = [];
   readonly #afterTicks: (number[] | undefined)[] = [];
   /** For each state, the last call of `#close` that has reached it. */
@@ -133,8 +144,10 @@ export class SeatSets {
 
   #afterEvent(state: number, { event, votes }: Turn): readonly number[] {
     if (event.type === 'tick') {
-      this.#afterTicks[state] ??= this.#apply(state, this.#model.ticks);
-      return this.#afterTicks[state];
+      const index = 4 * state + Number(event.isRunning[0]) + 2 * Number(event.isRunning[1]);
+      const seat = () => withRunningLeases(this.#states[state] as Seat, event.isRunning);
+      this.#afterTicks[index] ??= this.#apply(seat(), this.#model.ticks);
+      return this.#afterTicks[index];
     }
     if (event.type !== 'lease') return [state];
     return countVotes(this.#states[state] as Seat, event.host, event.instant, event.runsUntil) >= votes
@@ -143,12 +156,12 @@ export class SeatSets {
   }
 
   #successorsOf(state: number): readonly number[] {
-    this.#afterSteps[state] ??= this.#apply(state, this.#model.steps);
+    this.#afterSteps[state] ??= this.#apply(this.#states[state] as Seat, this.#model.steps);
     return this.#afterSteps[state];
   }
 
-  #apply(state: number, steps: readonly Step[]): number[] {
-    return steps.map((step) => this.#stateOf(after(this.#states[state] as Seat, step)));
+  #apply(seat: Seat, steps: readonly Step[]): number[] {
+    return steps.map((step) => this.#stateOf(after(seat, step)));
   }
 
   #stateOf(seat: Seat): number {
@@ -157,7 +170,7 @@ export class SeatSets {
     if (known !== undefined) return known;
     this.#statesByKey.set(key, this.#states.length);
     this.#afterSteps.push(undefined);
-    this.#afterTicks.push(undefined);
+    this.#afterTicks.push(undefined, undefined, undefined, undefined);
     this.#marks.push(0);
     return this.#states.push(seat) - 1;
   }

@@ -21,6 +21,8 @@ interface Book {
 interface Vote {
   readonly instant: number;
   readonly runsUntil: number;
+  /** Whether they also count for a host without a lease. */
+  readonly isForNewClaim: boolean;
   readonly isOfFormerNode: boolean;
 }
 
@@ -30,6 +32,8 @@ interface Side {
   book: Book | undefined;
   /** The host would take the response to a bare renewal as a receipt for the name. */
   trustsBook: boolean;
+  /** The host has trusted the book ever since a time at which its lease ran. */
+  isUnbroken: boolean;
   votes: readonly Vote[];
 }
 
@@ -85,7 +89,7 @@ export class SeatModel {
     this.#leases = leases;
     this.#maxLease = Math.max(...leases);
     this.#longAgo = 1 - this.#maxLease;
-    const side: Side = { book: undefined, trustsBook: false, votes: [] };
+    const side: Side = { book: undefined, trustsBook: false, isUnbroken: false, votes: [] };
     this.first = {
       listensSince: this.#longAgo - this.#maxLease,
       forgotAt: this.#longAgo,
@@ -143,6 +147,7 @@ export class SeatModel {
     if (action === 'remove' && seat.pledge?.host === host) seat.pledge = undefined;
     const isAdded = action === 'add' && this.#pledge(seat, host);
     if (action === 'add' && !isStale) side.trustsBook = isAdded;
+    side.isUnbroken &&= side.trustsBook;
     const isReceipt = !isStale && (side.trustsBook || !this.#rule.needsName);
     side.book = {
       expiresAt: this.#leases[host],
@@ -150,7 +155,10 @@ export class SeatModel {
       isPastRemovals: book.isPastRemovals || isReceipt,
     };
     if (isReceipt)
-      side.votes = merge(side.votes, this.#votesOf(host, -seat.listensSince, -side.book.countsSince));
+      side.votes = merge(
+        side.votes,
+        this.#votesOf(host, -seat.listensSince, -side.book.countsSince, side.isUnbroken),
+      );
   }
 
   #beginBook(seat: Seat, host: Host): Book {
@@ -170,7 +178,7 @@ export class SeatModel {
   /** Editions never repeat, so any later response tells the host. Its earlier receipts still count. */
   #endEdition(side: Side): void {
     side.book = undefined;
-    if (this.#rule.noticesNewEdition) side.trustsBook = false;
+    if (this.#rule.noticesNewEdition) side.trustsBook = side.isUnbroken = false;
   }
 
   #pledge(seat: Seat, host: Host): boolean {
@@ -196,16 +204,25 @@ export class SeatModel {
   }
 
   /** Tabulates `leaseStartOf` for a receipt of the present tick. */
-  #votesOf(host: Host, listenedMs: number, countedMs: number): readonly Vote[] {
-    const key = `${host} ${listenedMs} ${countedMs}`;
+  #votesOf(host: Host, listenedMs: number, countedMs: number, isUnbroken: boolean): readonly Vote[] {
+    const key = `${host} ${listenedMs} ${countedMs} ${isUnbroken}`;
     const known = this.#votesByReceipt.get(key);
     if (known !== undefined) return known;
     const lease = this.#leases[host];
-    const receipt = { sentAt: 0, receivedAt: 0, listenedMs, countedMs };
-    const ends = [NEVER, ...ticksBetween(1 - lease, lease)];
+    const receipt = {
+      sentAt: 0,
+      receivedAt: 0,
+      listenedMs,
+      countedMs,
+      unbrokenSince: isUnbroken ? NEVER : 0,
+    };
+    const ends = ticksBetween(1 - lease, lease);
     const votes = ticksBetween(1 - lease, 0).flatMap((instant) => {
-      const runsUntil = ends.find((end) => countsFor(this.#rule, receipt, instant, this.#maxLease, end));
-      return runsUntil === undefined ? [] : { instant, runsUntil, isOfFormerNode: false };
+      const counts = (end: number) => countsFor(this.#rule, receipt, instant, this.#maxLease, end);
+      const runsUntil = ends.find(counts);
+      return runsUntil === undefined
+        ? []
+        : { instant, runsUntil, isForNewClaim: counts(NEVER), isOfFormerNode: false };
     });
     this.#votesByReceipt.set(key, votes);
     return votes;
@@ -256,23 +273,38 @@ export function after(seat: Seat, step: Step): Seat {
 
 /** How many nodes of the seat count for a lease from the instant. */
 export function countVotes({ sides }: Seat, host: Host, instant: number, runsUntil: number): number {
-  return sides[host].votes.filter((vote) => vote.instant === instant && vote.runsUntil <= runsUntil).length;
+  const counts = (vote: Vote) => (runsUntil === NEVER ? vote.isForNewClaim : vote.runsUntil <= runsUntil);
+  return sides[host].votes.filter((vote) => vote.instant === instant && counts(vote)).length;
+}
+
+/** The seat at the end of a tick in which these hosts' leases have run. */
+export function withRunningLeases(seat: Seat, isRunning: readonly boolean[]): Seat {
+  return after(seat, {
+    text: '',
+    change({ sides }) {
+      for (const host of HOSTS) if (isRunning[host]) sides[host].isUnbroken = sides[host].trustsBook;
+    },
+  });
 }
 
 /** Equal for equal states. Each number is one character, which is several times faster than JSON. */
 export function keyOf({ listensSince, forgotAt, pledge, sides }: Seat): string {
   const code = (value = NEVER) => (value === NEVER ? 0 : (64 + value) | 0);
   const codes = [code(listensSince), code(forgotAt), code(pledge?.host), code(pledge?.earlierExpiresAt)];
-  for (const { book, trustsBook, votes } of sides) {
+  for (const { book, trustsBook, isUnbroken, votes } of sides) {
     codes.push(
       code(book?.expiresAt),
       code(book?.countsSince),
       book?.isPastRemovals ? 1 : 0,
-      trustsBook ? 1 : 0,
+      Number(trustsBook) + 2 * Number(isUnbroken),
       votes.length,
     );
     for (const vote of votes)
-      codes.push(code(vote.instant), code(vote.runsUntil), vote.isOfFormerNode ? 1 : 0);
+      codes.push(
+        code(vote.instant),
+        code(vote.runsUntil),
+        Number(vote.isOfFormerNode) + 2 * Number(vote.isForNewClaim),
+      );
   }
   return String.fromCharCode(...codes);
 }
@@ -290,7 +322,7 @@ export function expiryOfPledge({ pledge, sides }: Seat): number {
 
 function sendRemoval(side: Side): void {
   side.votes = [];
-  side.trustsBook = false;
+  side.trustsBook = side.isUnbroken = false;
   side.book &&= { ...side.book, isPastRemovals: false };
 }
 

@@ -334,10 +334,10 @@ describe('claims at the proved level', () => {
       }));
 
     it("that too few nodes respond for a peer's larger quorum", () =>
-      inGroup(2, async (group) => {
+      inGroup(3, async (group) => {
         await group.start('strict', ['node-0'], { quorum: 3 });
         await group.runtime.sleep(LEASE_MS);
-        group.kill('strict');
+        for (const host of ['strict', 'node-2']) group.kill(host);
         expect(await whyUndecided(claimAt(group, 'node-0'))).to.contain('fewer nodes respond than quorum: 3');
       }));
   });

@@ -172,6 +172,9 @@ export function endsAtRestart(copy: Copy): boolean {
   return isActor(copy) && hasOwnAddress(copy.contact);
 }
 
+/** The fields that `claim` may add to a contact (`claim/marks.ts`). Spread it over two contacts to compare them without. */
+export const CLAIM_MARKS = Object.freeze({ claimPledged: null, claimNonce: null });
+
 /** Whether both copies come from the same process. */
 export function isSameHost(a: Copy, b: Copy): boolean {
   if (a.isMerge || b.isMerge) return false;

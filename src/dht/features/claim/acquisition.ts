@@ -6,7 +6,7 @@
 // holder with a full store does count, but the claim fails if most holders are full.
 //
 // Some announces need more evidence. If a holder is late or fails, this node may have been cut off since the ballot, so it
-// must reach a majority of the closest nodes again. If the reservations may have expired, another claimant may have them by
+// must reach a majority of the closest nodes again, unless pledges decide. If the reservations may have expired, another claimant may have them by
 // now, so the holders must vote again.
 
 import type { Contact } from '../../../base/contracts/contact.js';
@@ -22,6 +22,7 @@ import { type DeadOwner, isTransient } from './rounds.js';
 
 export interface AcquisitionDeps extends Pick<NodeDeps, 'options' | 'alarms'> {
   readonly quorum: Pick<Quorum, 'isAlone' | 'reachesMajority'>;
+  readonly groupTerms?: { readonly doAllPledge: boolean } | undefined;
   readonly roundTrip: { readonly deadlineMs: number };
   readonly registrar: { readonly triggers: { onDeferred(id: ContactId): void } };
 }
@@ -96,7 +97,7 @@ export class Acquisition {
     // Finishing in time proves nothing by itself: behind a proxy, requests across a partition fail at once.
     const holders = this.win?.holders?.slice(0, options.replicas);
     if (finishedInTime && holders?.every((holder) => this.#receipts.has(holder.id))) return true;
-    return quorum.reachesMajority(key, [], [], announcedAt);
+    return this.#deps.groupTerms?.doAllPledge || quorum.reachesMajority(key, [], [], announcedAt);
   }
 
   #shouldRepeatAnnounce(lost: AbortSignal): boolean {

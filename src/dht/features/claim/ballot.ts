@@ -5,6 +5,9 @@
 //
 // Reservations are not handed to new holders. So a ballot is granted only if its voters are still the closest nodes
 // that the claimant knows when it ends. Otherwise a rival could win at nodes that have joined meanwhile.
+//
+// This ballot ignores the voters that do not respond, which is enough where pledges decide. A best-effort claim needs a
+// `MajorityBallot`.
 
 import { closestOf } from '../../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
@@ -20,15 +23,13 @@ import type { NodeDeps } from '../../entities/deps.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import { findClosestNodes } from '../../kademlia/lookup/converge.js';
 import { likelyHolders } from '../../kademlia/lookup/holders.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import { RollCall } from '../../kademlia/quorum/roll-call.js';
-import { countVotes, type DeadOwner, NO_STAMP, type Tally, type VoteKind } from './rounds.js';
+import { countVotes, type DeadOwner, type Tally, type VoteKind } from './rounds.js';
 import type { SharedLookups } from './shared-lookups.js';
 import { type Answer, isVote, type VoteRequests } from './vote-requests.js';
 
 export interface BallotDeps
   extends Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner'> {
-  readonly quorum: Pick<Quorum, 'reachesMajority'>;
   readonly handoff: { readonly whyUnsure: Unsure | undefined } | undefined;
   readonly roundTrip: { readonly deadlineMs: number };
   readonly liveness: Liveness;
@@ -53,6 +54,9 @@ export type BallotOutcome =
   | { readonly type: 'uneven' }
   | { readonly type: Exclude<Tally, 'granted' | 'needsQuorum'> };
 
+/** `again`: a missing answer has arrived during the count. */
+export type Count = Exclude<Tally, 'needsQuorum'> | 'again';
+
 /** With fewer voters, one dead owner among them would leave no majority. */
 const MIN_VOTERS = 3;
 /** A ballot needs another round whenever new voters turn up, or a voter has left and is replaced. */
@@ -60,21 +64,21 @@ const MAX_ROUNDS = 8;
 /** A single one of these votes decides the ballot. */
 const REFUSALS_BY_PRECEDENCE = ['taken', 'yield', 'retry'] as const;
 
-const isAmong = (nodes: readonly EncodedContact[], { id }: EncodedContact) =>
+export const isAmong = (nodes: readonly EncodedContact[], { id }: EncodedContact) =>
   nodes.some((node) => node.id === id);
 
 export class Ballot {
   readonly #deps: BallotDeps;
   readonly #shared: SharedRequests;
   readonly #id: ContactId;
-  readonly #dead: DeadOwner;
+  protected readonly dead: DeadOwner;
   readonly #target: { readonly id: Uint8Array };
-  readonly #key: Key;
+  protected readonly key: Key;
   /** Has an entry for each node that was asked to vote. The entry is `silent` until the node responds. */
   readonly #answers = new Map<ContactId, Answer>();
-  readonly #rollCall: RollCall;
+  protected readonly rollCall: RollCall;
   readonly #isNearId: (node: EncodedContact) => boolean;
-  readonly #votesToCount: number;
+  protected readonly votesToCount: number;
   #votersToAsk: number;
   /** The other nodes near the id, closest first. */
   #candidates: readonly EncodedContact[];
@@ -85,18 +89,18 @@ export class Ballot {
     this.#deps = deps;
     this.#shared = shared;
     this.#id = id;
-    this.#dead = dead;
+    this.dead = dead;
     this.#target = { id: bytesOfContactId(id) };
-    this.#key = keyOf(this.#target.id);
-    this.#votesToCount = Math.max(options.replicas, MIN_VOTERS);
-    this.#votersToAsk = this.#votesToCount;
+    this.key = keyOf(this.#target.id);
+    this.votesToCount = Math.max(options.replicas, MIN_VOTERS);
+    this.#votersToAsk = this.votesToCount;
     // Keep a spare candidate for each voter, in case voters have left.
-    const candidateCount = 2 * this.#votesToCount;
+    const candidateCount = 2 * this.votesToCount;
     // `likelyHolders(key, n)` accepts roughly the n / 2 closest nodes, hence the factor of 2.
-    this.#isNearId = likelyHolders(this.#key, 2 * candidateCount, routing.networkSize);
-    this.#candidates = lookupRunner.nearest(this.#key, candidateCount).items;
-    this.#rollCall = new RollCall(deps, this.#key);
-    if (!self.isClientOnly) this.#rollCall.record(self.contact, 'answered');
+    this.#isNearId = likelyHolders(this.key, 2 * candidateCount, routing.networkSize);
+    this.#candidates = lookupRunner.nearest(this.key, candidateCount).items;
+    this.rollCall = new RollCall(deps, this.key);
+    if (!self.isClientOnly) this.rollCall.record(self.contact, 'answered');
   }
 
   /** Asks the id's closest nodes to reserve it. When no new voter turns up, counts their votes. */
@@ -115,18 +119,40 @@ export class Ballot {
         continue;
       }
 
-      const { tally, silentVoters } = this.#tallyVotes(voters);
-      if (tally !== 'granted' && tally !== 'needsQuorum') return { type: tally };
-      const isGranted = tally === 'granted' || (await this.#reachesMajorityWithout(silentVoters, signal));
-      // A slow voter may have refused while we were pinging for a majority.
+      const counting = this.count(voters, signal);
+      const count = counting instanceof Promise ? await counting : counting;
+      // A slow voter may have refused meanwhile.
       const lateRefusal = refusalAmong(this.#answers.values());
       if (lateRefusal !== undefined) return lateRefusal;
-      if (isGranted && this.#addNewVotersFromTable()) continue;
-      if (isGranted) return { type: 'granted', holders };
-      // The majority check has failed. Counting again can help only if one of the missing answers has arrived.
-      if (this.#areStillSilent(silentVoters)) break;
+      if (count === 'again' || (count === 'granted' && this.#addNewVotersFromTable())) continue;
+      return count === 'granted' ? { type: count, holders: this.holdersToAwait(holders) } : { type: count };
     }
     return { type: 'undecided' };
+  }
+
+  /** Counts the votes, when all voters have been asked and none has refused. */
+  protected count(askedVoters: readonly EncodedContact[], _signal: Abortable): Count | Promise<Count> {
+    const { self } = this.#deps;
+    const responders = askedVoters.filter((voter) => this.rollCall.hasAnswered(voter));
+    if (responders.length === 0) return 'undecided';
+    const voters = self.isClientOnly ? responders : [self.contact, ...responders];
+    const votes = voters.map((voter) => this.voteOf(voter));
+    return countVotes(votes, { isTakeOver: false, allClosestNodesVote: true }) as Count;
+  }
+
+  /** Whether so many have responded that the others get only one more request timeout. */
+  protected haveEnoughResponded(pendingCount: number, voterCount: number): boolean {
+    return pendingCount < voterCount;
+  }
+
+  /** The holders at which the winner's announce begins. */
+  protected holdersToAwait(holders: readonly EncodedContact[]): readonly EncodedContact[] {
+    return holders.filter(({ id }) => this.#answers.get(id) !== 'silent');
+  }
+
+  /** Whether the node has voted, or has turned out to be gone. */
+  protected hasReplied({ id }: EncodedContact): boolean {
+    return (this.#answers.get(id) ?? 'silent') !== 'silent';
   }
 
   /** Whether we may not know the id's closest nodes, and have not looked them up yet. */
@@ -134,7 +160,7 @@ export class Ballot {
     if (this.#hasLookedUp) return false;
     if (this.#receivedVotes().some((vote) => vote.knowsCloser)) return true;
     const candidates = this.#closestCandidates();
-    const furthestVoter = candidates[this.#votesToCount - 1];
+    const furthestVoter = candidates[this.votesToCount - 1];
     if (furthestVoter !== undefined && this.#isNearId(furthestVoter)) return false;
     // If most nodes are silent, we may be cut off, and only a lookup shows which nodes the others still know.
     const { lookupRunner, liveness } = this.#deps;
@@ -143,29 +169,29 @@ export class Ballot {
 
   async #lookUpCandidates(signal: Abortable): Promise<readonly EncodedContact[]> {
     this.#hasLookedUp = true;
-    const candidateCount = this.#votesToCount + this.#votersToAsk;
+    const candidateCount = this.votesToCount + this.#votersToAsk;
     const { lookupRunner, roundTrip } = this.#deps;
     if (lookupRunner.isEveryNodeHolder) {
       const { listed, eligible } = await abortable(this.#shared.lookups.allNodes(), signal);
-      this.#rollCall.listed.push(...listed);
+      this.rollCall.listed.push(...listed);
       // Otherwise the group is much larger than we knew, and only a lookup of the id finds its holders.
-      if (eligible.length < lookupRunner.replicas - 1) return closestOf(this.#key, eligible, candidateCount);
+      if (eligible.length < lookupRunner.replicas - 1) return closestOf(this.key, eligible, candidateCount);
     }
     const { items } = await findClosestNodes(lookupRunner, this.#target, candidateCount, {
       signal,
       // In a small group, any response lists everyone, so a slow node is not worth more than a dial and a request.
       ...(lookupRunner.knowsGroup && { approachMs: 2 * roundTrip.deadlineMs }),
-      onNodesListed: (nodes) => this.#rollCall.listed.push(...nodes),
+      onNodesListed: (nodes) => this.rollCall.listed.push(...nodes),
     });
     return items;
   }
 
   /** Returns whether the routing table has gained nodes that must vote too. They may know still closer ones. */
   #addNewVotersFromTable(): boolean {
-    const { items } = this.#deps.lookupRunner.nearest(this.#key, this.#votersToAsk);
+    const { items } = this.#deps.lookupRunner.nearest(this.key, this.#votersToAsk);
     const nodes = [...this.#candidates, ...items.filter((node) => !isAmong(this.#candidates, node))];
     if (nodes.length === this.#candidates.length) return false;
-    this.#candidates = closestOf(this.#key, nodes, nodes.length);
+    this.#candidates = closestOf(this.key, nodes, nodes.length);
     if (this.#hasAskedAll(this.#votersAmong(this.#closestCandidates()))) return false;
     this.#hasLookedUp = false;
     return true;
@@ -187,7 +213,7 @@ export class Ballot {
 
   #isSelfCloserThan(node: EncodedContact): boolean {
     const { self } = this.#deps;
-    return !self.isClientOnly && compareDistance(this.#key, self.contact.key, node.key) < 0;
+    return !self.isClientOnly && compareDistance(this.key, self.contact.key, node.key) < 0;
   }
 
   #hasAskedAll(voters: readonly EncodedContact[]): boolean {
@@ -195,7 +221,7 @@ export class Ballot {
   }
 
   /**
-   * Asks the voters that were not asked yet, and waits for their answers. Once half have answered, waits at most
+   * Asks the voters that were not asked yet, and waits for their answers. Once enough have answered, waits at most
    * one more request timeout, or not at all if a voter has refused.
    */
   #askNewVoters(voters: readonly EncodedContact[]): Promise<void> {
@@ -208,36 +234,37 @@ export class Ballot {
       pendingCount--;
       const verdict = isVote(answer) ? answer.verdict : undefined;
       if (verdict === 'retry' || verdict === 'taken') isClaimRefused = true;
-      const haveHalfResponded = pendingCount <= voters.length / 2;
-      const hasEnoughAnswers = pendingCount === 0 || (haveHalfResponded && isClaimRefused);
+      const haveEnough = this.haveEnoughResponded(pendingCount, voters.length);
+      const hasEnoughAnswers = pendingCount === 0 || (haveEnough && isClaimRefused);
       // `yield` means that a rival claimant has priority. Stop at once, because our reservations block the
       // rival.
       if (hasEnoughAnswers || verdict === 'yield') {
         deadline?.cancel();
         resolve();
-      } else if (haveHalfResponded) deadline ??= alarms.after(roundTrip.deadlineMs, resolve);
+      } else if (haveEnough) deadline ??= alarms.after(roundTrip.deadlineMs, resolve);
     };
     for (const [rank, voter] of voters.entries()) {
       if (this.#answers.has(voter.id)) continue;
       pendingCount++;
       this.#requestVote(voter, rank, onAnswer);
     }
-    // Half may have answered in an earlier round.
-    if (pendingCount <= voters.length / 2) deadline ??= alarms.after(roundTrip.deadlineMs, resolve);
+    // Enough may have answered in an earlier round.
+    if (this.haveEnoughResponded(pendingCount, voters.length))
+      deadline ??= alarms.after(roundTrip.deadlineMs, resolve);
     return promise;
   }
 
   #requestVote(voter: EncodedContact, rankByDistance: number, onAnswer: (answer: Answer) => void): void {
     this.#answers.set(voter.id, 'silent');
-    this.#rollCall.record(voter, 'silent');
+    this.rollCall.record(voter, 'silent');
     // `closer` is how many nodes we know that are closer to the id than the voter. If the voter knows more, it
     // says so, and we run a lookup.
     const closer = this.#isSelfCloserThan(voter) ? rankByDistance + 1 : rankByDistance;
     this.#shared.votes.enqueue(voter, {
-      reserve: { id: this.#id, deadStamp: this.#dead.stamp, closer },
+      reserve: { id: this.#id, deadStamp: this.dead.stamp, closer },
       onAnswer: (answer) => {
         this.#answers.set(voter.id, answer);
-        this.#rollCall.record(voter, isVote(answer) ? 'answered' : answer);
+        this.rollCall.record(voter, isVote(answer) ? 'answered' : answer);
         onAnswer(answer);
       },
     });
@@ -253,7 +280,7 @@ export class Ballot {
     const votes = this.#receivedVotes();
     if (votes.filter(isLegacyNewcomer).length <= votes.length / 2) return;
     this.#votersToAsk = lookupRunner.k;
-    this.#candidates = lookupRunner.nearest(this.#key, this.#votesToCount + this.#votersToAsk).items;
+    this.#candidates = lookupRunner.nearest(this.key, this.votesToCount + this.#votersToAsk).items;
     this.#hasLookedUp = false;
   }
 
@@ -261,49 +288,14 @@ export class Ballot {
     return [...this.#answers.values()].filter(isVote);
   }
 
-  #tallyVotes(askedVoters: readonly EncodedContact[]): { tally: Tally; silentVoters: EncodedContact[] } {
-    const rollCall = this.#rollCall;
-    // A node that has voted in an earlier round may no longer be a holder.
-    const counts = (node: EncodedContact) =>
-      node === this.#deps.self.contact || isAmong(askedVoters, node) || !rollCall.hasAnswered(node);
-    const voters = rollCall.holders(counts, this.#votesToCount);
-    // Nodes that have left unnoticed can push an asked voter out of the count. It may still know the owner.
-    const uncounted = askedVoters.filter((node) => !isAmong(voters, node));
-    const missing = rollCall.missing();
-    const silentVoters = [...voters, ...uncounted].filter((voter) => isAmong(missing, voter));
-    // A takeover waits for survivors too, because its copy may be a former holder's, and its owner long replaced.
-    if (askedVoters.length === 0 || rollCall.areSurvivorsSilent(this.#dead.owner?.contact))
-      return { tally: 'undecided', silentVoters };
-    const votes = voters.map((voter) => this.#voteOf(voter));
-    const tally = countVotes(votes, {
-      isTakeOver: this.#dead.stamp > NO_STAMP,
-      allClosestNodesVote: this.#votesToCount >= this.#deps.options.k,
-    });
-    return { tally, silentVoters };
-  }
-
   /** How the node's answer counts in a ballot that nobody has refused. */
-  #voteOf(node: EncodedContact): VoteKind {
+  protected voteOf(node: EncodedContact): VoteKind {
     const { self, handoff } = this.#deps;
     if (node === self.contact) return handoff?.whyUnsure === undefined ? 'grants' : 'unsure';
     const answer = this.#answers.get(node.id);
     if (answer === undefined || !isVote(answer)) return 'silent';
     if (answer.verdict !== 'granted') return 'abstains';
     return answer.unsure === undefined ? 'grants' : 'unsure';
-  }
-
-  /**
-   * Whether most of the id's closest nodes respond, and `silentVoters` (the voters that have not answered) also
-   * fail to answer one more PING. Each gets this second chance because it may be the only node that knows of an
-   * earlier owner.
-   */
-  #reachesMajorityWithout(silentVoters: readonly EncodedContact[], signal: Abortable): Promise<boolean> {
-    const { quorum } = this.#deps;
-    return abortable(quorum.reachesMajority(this.#key, this.#rollCall.listed, silentVoters), signal);
-  }
-
-  #areStillSilent(voters: readonly EncodedContact[]): boolean {
-    return voters.every(({ id }) => (this.#answers.get(id) ?? 'silent') === 'silent');
   }
 }
 

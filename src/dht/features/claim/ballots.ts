@@ -3,9 +3,10 @@
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Quorum } from '../../kademlia/quorum/quorum.js';
-import { Ballot, type BallotDeps, type BallotOutcome, refusalAmong, type SharedRequests } from './ballot.js';
+import { Ballot, type BallotOutcome, refusalAmong, type SharedRequests } from './ballot.js';
 import type { BlockingCopies } from './blocking-copies.js';
 import type { GroupSize } from './group-size.js';
+import { MajorityBallot, type MajorityBallotDeps } from './majority-ballot.js';
 import { Pacer, type PacerDeps } from './pacer.js';
 import type { Reservations } from './reservations.js';
 import type { DeadOwner } from './rounds.js';
@@ -13,11 +14,12 @@ import { SharedLookups } from './shared-lookups.js';
 import type { UnevenPartitions } from './uneven-partitions.js';
 import { VoteRequests, type VoteRequestsDeps } from './vote-requests.js';
 
-export type BallotsDeps = BallotDeps &
+export type BallotsDeps = MajorityBallotDeps &
   PacerDeps &
   VoteRequestsDeps & {
     readonly quorum: Pick<Quorum, 'isAlone'>;
-    readonly groupSize: Pick<GroupSize, 'isForming' | 'reachesQuorum'>;
+    readonly groupSize: Pick<GroupSize, 'isForming' | 'reachesQuorum' | 'reachesInformedQuorum'>;
+    readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
     readonly unevenPartitions: Pick<UnevenPartitions, 'mayHideOwner'>;
     readonly reservations: Pick<Reservations, 'vote'> | undefined;
     readonly blockingCopies: Pick<BlockingCopies, 'vote'>;
@@ -60,8 +62,10 @@ export class Ballots {
   }
 
   async #obstacleToQuorum(): Promise<'noQuorum' | 'uneven' | undefined> {
-    const { groupSize, unevenPartitions } = this.#deps;
-    if (!(await groupSize.reachesQuorum())) return 'noQuorum';
+    const { groupSize, groupTerms, unevenPartitions } = this.#deps;
+    // A claimant that cannot get pledges must not take the votes from one that can.
+    if (groupTerms?.doAllPledge) return (await groupSize.reachesQuorum()) ? undefined : 'noQuorum';
+    if (!(await groupSize.reachesInformedQuorum())) return 'noQuorum';
     return (await unevenPartitions.mayHideOwner()) ? 'uneven' : undefined;
   }
 
@@ -72,6 +76,7 @@ export class Ballots {
     signal: Abortable,
     onAsking?: () => void,
   ): Promise<BallotOutcome> {
-    return new Ballot(this.#deps, this.#shared, id, dead).run(signal, onAsking);
+    const Kind = this.#deps.groupTerms?.doAllPledge ? Ballot : MajorityBallot;
+    return new Kind(this.#deps, this.#shared, id, dead).run(signal, onAsking);
   }
 }

@@ -2,11 +2,12 @@
 
 import { Ballots } from './ballots.js';
 import { Contest, claimOfSetError } from './contest.js';
+import { Marks } from './marks.js';
 import { Ownerships } from './ownerships.js';
 import { SilentHosts } from './silent-hosts.js';
 import { Turn } from './turn.js';
 
-const parts = { Ballots, Contest, Ownerships, SilentHosts, Turn, claimOfSetError };
+const parts = { Ballots, Contest, Marks, Ownerships, SilentHosts, Turn, claimOfSetError };
 
 export function loadClaimant(): typeof parts | Promise<typeof parts> {
   return parts;

@@ -17,8 +17,9 @@
 // (`deadStamp`), and the successor picks a higher one. So a successor's stamp is later even if its clock is
 // behind. Leases and waits do not use stamps: each node measures them on its own monotonic clock.
 //
-// With the option `maxLeaseMs`, the winner of step 4 also needs pledges, and `pledges/rules.ts` proves that it is the only
-// owner. The rest of this note is about claims without that option, which are best effort.
+// With the option `maxLeaseMs`, the winner of step 4 needs pledges, and `pledges/rules.ts` proves that it is the only owner.
+// Step 3 then only waits for the owner's pledges to end (`pledges/pledge-wait.ts`). The rest of this note is about claims
+// without that option, which are best effort.
 //
 // Invariant: deploys, scaling and crashes never give an id two running owners, as long as one of its holders
 // survives. Neither does a partition, if the owner has a lease, the group has at most k nodes, and the
@@ -72,11 +73,12 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { HostCopy } from '../../entities/contacts/copy.js';
 import type { Ballots, BallotsDeps } from './ballots.js';
 import type { Contest, ContestDeps } from './contest.js';
+import type { Marks, MarksDeps } from './marks.js';
 import type { ClaimResult, Ownerships, OwnershipsDeps } from './ownerships.js';
 import type { SilentHosts, SilentHostsDeps } from './silent-hosts.js';
 import type { Turn, TurnDeps } from './turn.js';
 
-export type ClaimsDeps = BallotsDeps & ContestDeps & OwnershipsDeps & SilentHostsDeps;
+export type ClaimsDeps = BallotsDeps & ContestDeps & MarksDeps & OwnershipsDeps & SilentHostsDeps;
 
 interface Call {
   readonly contest: Contest;
@@ -89,7 +91,8 @@ const MAX_CALLS = limits.claimCalls + limits.claimCallsQueued;
 export class Claims {
   /** The number of `claim` calls that are running or queued. */
   size = 0;
-  // The first claim creates these three.
+  // The first claim creates these four.
+  #marks: Marks | undefined;
   ownerships?: Ownerships;
   #ballots: Ballots | undefined;
   silentHosts: SilentHosts | undefined;
@@ -129,15 +132,18 @@ export class Claims {
    * Queues the claim and runs it. Concurrent calls for one id share a result.
    * @throws the errors of `Disgover.claim`.
    */
-  async claim(contact: EncodedContact, options: ClaimOptions): Promise<ClaimResult> {
+  async claim(given: EncodedContact, options: ClaimOptions): Promise<ClaimResult> {
     const parts = loadClaimant();
-    const { Ballots, Contest, Ownerships, SilentHosts, Turn, claimOfSetError } =
+    const { Ballots, Contest, Marks, Ownerships, SilentHosts, Turn, claimOfSetError } =
       parts instanceof Promise ? await parts : parts;
     options.signal?.throwIfAborted();
-    this.ownerships ??= new Ownerships(this.#deps);
+    this.#marks ??= new Marks(this.#deps);
+    const marks = this.#marks;
+    this.ownerships ??= new Ownerships(this.#deps, marks);
     this.#ballots ??= new Ballots(this.#deps);
-    this.silentHosts ??= new SilentHosts(this.#deps);
-    if (this.#deps.arbitration.isSet(contact)) throw claimOfSetError(contact.id);
+    this.silentHosts ??= new SilentHosts(this.#deps, marks);
+    if (this.#deps.arbitration.isSet(given)) throw claimOfSetError(given.id);
+    const contact = marks.addTo(given);
     if (this.size >= MAX_CALLS) throw new DisgoverError('BUSY', `${this.size} claims run or wait`);
     const { deadAfterMs = limits.claimDeadMs, timeoutMs, signal } = options;
     const { id } = contact;
@@ -148,9 +154,9 @@ export class Claims {
     const call: Call = {
       contest: new Contest(
         this.#deps,
-        { ballots: this.#ballots, silentHosts: this.silentHosts, ownerships: this.ownerships },
+        { ballots: this.#ballots, silentHosts: this.silentHosts, ownerships: this.ownerships, marks },
         contact,
-        deadAfterMs,
+        { ...options, deadAfterMs },
         turn,
         pledge,
       ),

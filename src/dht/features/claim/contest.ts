@@ -7,7 +7,7 @@ import { quoteId } from '../../../base/id/name.js';
 import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { LazyMap } from '../../../base/runtime/lazy-map.js';
-import { jittered, randomFraction } from '../../../base/runtime/random.js';
+import { randomFraction } from '../../../base/runtime/random.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Extensions } from '../../../net/extensions.js';
@@ -31,8 +31,10 @@ import type { Win } from './acquisition.js';
 import type { BallotOutcome } from './ballot.js';
 import type { Ballots } from './ballots.js';
 import { failedOwnerOf, knownOwnerOf } from './known-owner.js';
+import type { Marks } from './marks.js';
 import type { Ownerships } from './ownerships.js';
 import type { Pledge } from './pledges/pledge.js';
+import { PledgeWait, type PledgeWaitDeps } from './pledges/pledge-wait.js';
 import {
   type AfterFind,
   afterFind,
@@ -45,24 +47,31 @@ import {
   takeoverWaitMsOf,
 } from './rounds.js';
 import type { SilentHosts } from './silent-hosts.js';
+import { SplitBackoff } from './split-backoff.js';
 import type { Turn } from './turn.js';
 
 export interface ContestDeps
-  extends Pick<
-    NodeDeps,
-    | 'options'
-    | 'alarms'
-    | 'arbitration'
-    | 'contacts'
-    | 'finder'
-    | 'lookupRunner'
-    | 'outOfReach'
-    | 'reports'
-    | 'routing'
-    | 'self'
-  > {
+  extends PledgeWaitDeps,
+    Pick<
+      NodeDeps,
+      | 'options'
+      | 'alarms'
+      | 'arbitration'
+      | 'contacts'
+      | 'finder'
+      | 'lookupRunner'
+      | 'outOfReach'
+      | 'reports'
+      | 'routing'
+      | 'self'
+    > {
   readonly bootstrap: { readonly state: JoinState; readonly seeksOthers: boolean };
-  readonly roundTrip: { readonly deadlineMs: number; readonly pauseMs: number };
+  readonly roundTrip: {
+    readonly deadlineMs: number;
+    readonly ms: number | undefined;
+    readonly pauseMs: number;
+    fewMs(count: number): number;
+  };
   readonly extensions: Pick<Extensions, 'find' | 'reservedForAbsentHost'>;
   readonly registrar: { isClaimedByTwin(id: ContactId): Promise<boolean> };
   readonly confirmer: Pick<Confirmer, 'confirmedValueOf'>;
@@ -77,6 +86,7 @@ interface Shared {
   readonly ownerships: Pick<Ownerships, 'assertKeyMayRegister' | 'has'>;
   readonly ballots: Ballots;
   readonly silentHosts: SilentHosts;
+  readonly marks: Pick<Marks, 'isPledged'>;
 }
 
 export type Decision = Win | { readonly type: 'lose'; readonly owner: EncodedContact };
@@ -90,11 +100,6 @@ const SHORT_PAUSE_FRACTION = 0.2;
  * find: the rival may have won without our voters hearing of it.
  */
 const SPLITS_WITHOUT_FIND = 2;
-/** The backoff is a multiple of the time that a ballot took. This minimum keeps it above zero. */
-const MIN_BALLOT_MS = 2;
-const BACKOFF_JITTER = 0.25;
-/** A won ballot waits this long for pledges. The rest of its reservations' time is for the announce. */
-const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
 
 /** A vote does not say why it abstains. A full holder reports the condition `storeFull` itself. */
 const HOLDERS_ABSTAIN =
@@ -119,16 +124,14 @@ export class Contest {
   readonly #contact: EncodedContact;
   readonly #deadAfterMs: number;
   readonly #turn: Turn;
+  readonly #pledgeWait: PledgeWait | undefined;
   #newestRegistration: NewestRegistration;
   /**
    * When the host of that registration first reported a restart. `silentHosts` forgets this time whenever the new
    * process confirms another id, so a host in a crash loop would otherwise get a new grace period for each crash.
    */
   #hostRestartedAt: number | undefined;
-  /** How many ballots have failed because another claimant had reserved the id. */
-  #splitVotes = 0;
-  /** In how many of those the rival had priority. */
-  #yields = 0;
+  readonly #backoff: SplitBackoff;
   /** The copy of the silent owner that this claim waits for, or has waited for. */
   #awaitedOwner: HostCopy | undefined;
   /** A copy that its host has denied. If that host is slow, the holders may still have it. */
@@ -141,11 +144,13 @@ export class Contest {
     deps: ContestDeps,
     shared: Shared,
     contact: EncodedContact,
-    deadAfterMs: number,
+    { deadAfterMs, wait = false }: { readonly deadAfterMs: number; readonly wait?: boolean },
     turn: Turn,
     pledge?: Pledge,
   ) {
     this.pledge = pledge;
+    this.#pledgeWait = pledge && new PledgeWait(deps, pledge, wait);
+    this.#backoff = new SplitBackoff(deps);
     this.#deps = deps;
     this.#shared = shared;
     this.#contact = contact;
@@ -191,18 +196,17 @@ export class Contest {
       return result;
     }
     this.#turn.extendDeadline(pledge.book.terms.maxLeaseMs);
-    if (pledge.isGiven) return result;
     this.#whyUndecided = pledge;
-    if (await abortable(pledge.isGivenWithin(PLEDGES_WAIT_MS), this.#signal)) return result;
-    this.#whyUndecided = pledge.whyNotGiven;
+    const pledgeWait = this.#pledgeWait as PledgeWait;
+    const next = await pledgeWait.afterBallot(this.#signal);
+    if (next === 'given') return result;
+    this.#hasTriedTakeOver ||= pledgeWait.isOwnersLeaseOver;
+    this.#whyUndecided = pledge.isGiven
+      ? 'this node is young, and lets other standbys go first'
+      : pledge.whyNotGiven;
     pledge.stopAsking();
-    if (pledge.book.isTurnedAway) {
-      // Another claimant may get pledges, so it must get the votes too.
-      this.keeps = 'none';
-      return retryAfter(times.reservedMs);
-    }
-    // Two claimants may each have some of the pledges, so they must not ask again in step.
-    return retryAfter(SHORT_PAUSE_FRACTION * this.#pauseMs * randomFraction(this.#deps.options.runtime));
+    if (!next.keepsVotes) this.keeps = 'none';
+    return retryAfter(next.pauseMs);
   }
 
   /** Pauses before a retry, when the ballot was won but the announce failed. @throws the signal's reason. */
@@ -239,11 +243,37 @@ export class Contest {
     if (step === undefined) return RETRY_AT_ONCE;
     if (step.type === 'lose') return step;
     if (step.type === 'ballot') return this.#runBallotInGroup(step.dead);
-    const host = step.type === 'awaitHost' ? step.copy.contact : undefined;
-    const remedy =
-      host === undefined ? '' : `: check the process at ${placeTextOf(host)}, and the network to it`;
-    this.#whyUndecided = `its host does not count as dead yet${remedy}`;
-    return step.type === 'awaitHost' ? this.#awaitHost(step.copy, step.until) : retryAfter(this.#pauseMs);
+    this.#whyUndecided = 'its host does not count as dead yet';
+    if (step.type === 'findAgain') return retryAfter(this.#pauseMs);
+    const { contact } = step.type === 'awaitHost' ? step.copy : step.dead.owner;
+    this.#whyUndecided += `: check the process at ${placeTextOf(contact)}, and the network to it`;
+    return step.type === 'awaitHost'
+      ? this.#awaitHost(step.copy, step.until)
+      : this.#replaceWhenPledgesEnd(step.dead, step.silentSince);
+  }
+
+  /** Votes if the silent owner's pledges have ended. Otherwise waits for that, or for the owner to respond. */
+  async #replaceWhenPledgesEnd(
+    dead: DeadOwner & { owner: HostCopy },
+    silentSince: number,
+  ): Promise<RoundResult> {
+    const { silentHosts, ownerships, ballots } = this.#shared;
+    const { owner } = dead;
+    ownerships.assertKeyMayRegister(this.#contact, owner.contact);
+    this.#noteRegistration(owner.stamp);
+    this.#turn.extendDeadline(takeoverWaitMsOf(owner, this.#deadAfterMs));
+    const voteAt = await (this.#pledgeWait as PledgeWait).timeToVote(owner, silentSince, this.#signal);
+    if (voteAt !== undefined && voteAt <= this.#now) {
+      await abortable(Promise.resolve(ballots.pacer.awaitGroup()), this.#signal);
+      return this.#runBallot(dead);
+    }
+    this.keeps = 'none';
+    if (voteAt === undefined) return retryAfter(this.#pauseMs);
+    this.#awaitedOwner = owner;
+    const response = await silentHosts.awaitResponse(owner, voteAt, this.#signal);
+    if (response === false) return RETRY_AT_ONCE;
+    const answer = response === true ? await abortable(silentHosts.askAgain(owner), this.#signal) : response;
+    return this.#actOnHostsAnswer(owner, answer);
   }
 
   /**
@@ -260,7 +290,16 @@ export class Contest {
       return undefined;
     this.#awaitedOwner = copy;
     this.#turn.releaseBallotSlot();
-    return this.#stepAfter({ type: 'silent', copy, silentSince: silentHosts.startProbing(copy) }, this.#now);
+    return this.#stepAfter(this.#startProbing(copy), this.#now);
+  }
+
+  #startProbing(copy: HostCopy): OwnerStatus {
+    const { marks, silentHosts } = this.#shared;
+    return {
+      type: marks.isPledged(copy) ? 'pledged' : 'silent',
+      copy,
+      silentSince: silentHosts.startProbing(copy),
+    };
   }
 
   /** If another host has just announced its takeover from the owner that we await, a find would only confirm that. */
@@ -285,7 +324,7 @@ export class Contest {
   /** Whether anything suggests that the id already has a host, so that a find must come before the ballot. */
   #mayHaveHost(): boolean {
     const hasHeardOfRegistration = this.#newestRegistration.stamp > NO_STAMP;
-    const mayHaveMissedWinner = this.#splitVotes > SPLITS_WITHOUT_FIND;
+    const mayHaveMissedWinner = this.#backoff.splits > SPLITS_WITHOUT_FIND;
     return (
       this.#isKnownToCluster ||
       hasHeardOfRegistration ||
@@ -321,7 +360,7 @@ export class Contest {
   }
 
   #stepAfter(status: OwnerStatus, findStartedAt: number): AfterFind {
-    if (status.type === 'silent' && this.#isDenied(status.copy))
+    if ('copy' in status && this.#isDenied(status.copy))
       return { type: 'ballot', dead: { stamp: ballotStampOf(status.copy) } };
     return afterFind(status, {
       findStartedAt,
@@ -357,8 +396,7 @@ export class Contest {
         this.#shared.silentHosts.stopProbing(copy);
         return { type: 'living', contact: copy.contact };
       }
-      if (!reservedByCluster)
-        return { type: 'silent', copy, silentSince: this.#shared.silentHosts.startProbing(copy) };
+      if (!reservedByCluster) return this.#startProbing(copy);
     }
 
     const clusterContact = listedByCluster ?? reservedByCluster;
@@ -504,10 +542,11 @@ export class Contest {
       if (!this.#signal.aborted) this.pledge?.ask();
     });
     const tookMs = this.#now - startedAt;
-    // A split vote says nothing new about the owner.
-    const isSplit =
-      (outcome.type === 'yield' || outcome.type === 'retry') && this.#splitVotes < SPLITS_WITHOUT_FIND;
-    this.#hasTriedTakeOver ||= isTakeOver && !isSplit;
+    // A split vote says nothing new about the owner. If the voters have missed a winner, the pledges will show it.
+    const isPledged = dead.owner !== undefined && this.#shared.marks.isPledged(dead.owner);
+    const mayTrustVoters = isPledged || this.#backoff.splits < SPLITS_WITHOUT_FIND;
+    const isSplit = (outcome.type === 'yield' || outcome.type === 'retry') && mayTrustVoters;
+    this.#hasTriedTakeOver ||= isTakeOver && !isSplit && !(isPledged && outcome.type === 'granted');
     // Keep our reservations if we have won or will retry shortly. Otherwise voters may give them to others.
     this.keeps = ['granted', 'retry', 'changing'].includes(outcome.type) ? 'all' : 'none';
     if (outcome.type !== 'granted') return this.#retryAfterFailedBallot(outcome, tookMs);
@@ -549,7 +588,7 @@ export class Contest {
         this.#whyUndecided = `this node has not met more than half of expect: ${this.#deps.options.expected} yet`;
         return retryAfter(SHORT_PAUSE_FRACTION * this.#pauseMs);
       case 'noQuorum':
-        this.#whyUndecided = `fewer nodes respond than quorum: ${this.#deps.options.quorum}`;
+        this.#whyUndecided = `fewer nodes respond than quorum: ${(this.pledge?.book.terms ?? this.#deps.options).quorum}`;
         return retryAfter(this.#pauseMs);
       case 'uneven':
         this.#whyUndecided = 'a partition has just healed, or some nodes reach both of its sides';
@@ -563,25 +602,8 @@ export class Contest {
       case 'yield':
       case 'retry':
         this.#whyUndecided = 'other hosts claim it, too';
-        return this.#backOffAfterSplitVote(outcome.type, ballotMs);
+        return retryAfter(this.#backoff.after(outcome.type, ballotMs));
     }
-  }
-
-  /**
-   * Backs off exponentially when a rival claimant has reserved the id. `yield` means that the rival has
-   * priority.
-   */
-  #backOffAfterSplitVote(verdict: 'yield' | 'retry', ballotMs: number): RoundResult {
-    // Yielding must leave the rival time for two ballots: one makes the voters drop our reservations, and the
-    // next wins. So that wait starts longer and doubles every time, while a `retry` doubles only every fourth
-    // time.
-    const ballotsToWait = verdict === 'yield' ? 4 * 2 ** this.#yields++ : 2 ** (this.#splitVotes / 4);
-    this.#splitVotes++;
-    // One paused voter inflates both `ballotMs` and `#pauseMs`, so there is also a fixed limit. A rival's ballot
-    // that takes longer than this limit cannot win anyway.
-    const maxBackoffMs = Math.min(3 * this.#pauseMs, times.reservedMs);
-    const backoffMs = Math.min(ballotsToWait * Math.max(ballotMs, MIN_BALLOT_MS), maxBackoffMs);
-    return retryAfter(jittered(this.#deps.options.runtime, backoffMs, BACKOFF_JITTER));
   }
 
   /**

@@ -8,8 +8,7 @@
 //   (`claim/leases.ts`). Neither time nor a refused connection lowers the number.
 //
 // Two quorums share a node, but that node may have restarted and lost an owner's copy. So while some node is silent, and
-// could have that copy, nodes count towards a claimant's quorum only once they have had the time to fetch it.
-// Pledges make that wait needless.
+// could have that copy, nodes count towards a best-effort quorum only once they have had the time to fetch it.
 
 import type { Reporter } from '../../../base/conditions.js';
 import { DisgoverError } from '../../../base/errors.js';
@@ -23,17 +22,18 @@ import type { Routing } from '../../kademlia/routing/routing.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
 import { times } from '../../times.js';
+import { Crowding, type CrowdingDeps } from './crowding.js';
 
-export interface GroupSizeDeps {
+export interface GroupSizeDeps extends CrowdingDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'quorum' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
-  readonly routing: Pick<Routing, 'size' | 'closest'>;
+  readonly routing: Pick<Routing, 'size' | 'closest' | 'checkLiveness' | 'verifyWaitingNodes'>;
   readonly reports: Pick<Reporter, 'raise'>;
-  readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes'>;
+  readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes' | 'track' | 'hasDeparted'>;
   readonly quorum: Pick<Quorum, 'ping'>;
-  readonly groupTerms:
-    | { readonly doAllPledge: boolean; readonly current: { readonly quorum: number } }
-    | undefined;
+  readonly peers: { offerConnectedPeers(): void };
+  readonly selfLookup: { runNow(): Promise<void> };
+  readonly groupTerms: { readonly current: { readonly quorum: number } } | undefined;
 }
 
 /** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
@@ -43,12 +43,16 @@ export const NEW_NODE_MS = 15_000;
 const QUORUM_LOST_MS = 10_000;
 /** A readiness probe relies on a peer's response for this long. */
 const QUIET_MS = 10_000;
+const MEETING_GAP_MS = 1_000;
 
 export class GroupSize {
   readonly #deps: GroupSizeDeps;
   /** The group may have shrunk since `expect` was chosen, so the wait for it ends at this time. */
   #formingUntil: number;
   #hasHadQuorum = false;
+  #crowding: Crowding | undefined;
+  #soughtAt = Number.NEGATIVE_INFINITY;
+  #knowsNeighbours = false;
   /** With `quorum`, when the latest nodes have entered the routing table. */
   readonly #addedAt = new LatestMap<string, number>(limits.changesRemembered);
 
@@ -68,7 +72,7 @@ export class GroupSize {
   }
 
   onNodeAdded(node: EncodedContact): void {
-    const { options, reports } = this.#deps;
+    const { options } = this.#deps;
     const { expected = 1, quorum, k } = options;
     const seen = this.#knownCount;
     // A routing table never lists a large group in full, hence the limit of k.
@@ -76,15 +80,26 @@ export class GroupSize {
     if (quorum === undefined) return;
     this.#addedAt.set(node.id, options.runtime.now());
     if (seen >= quorum) this.#hasHadQuorum = true;
-    if (seen < 2 * quorum) return;
-    const detail = `the group has twice as many nodes as quorum: ${quorum}, so both sides of a partition could own a name`;
-    const warning = new DisgoverError('QUORUM_TOO_SMALL', detail);
-    reports.raise({
-      name: 'quorumTooSmall',
-      warning,
-      lasts: () => this.#knownCount >= 2 * quorum,
-      isLoud: true,
-    });
+    this.#crowding ??= new Crowding(this.#deps, quorum);
+    this.#crowding.recount(node);
+  }
+
+  onNodeRemoved(): void {
+    this.#crowding?.recount();
+    this.reportIfBelowQuorum();
+  }
+
+  /** Adds the nodes that the table lacks. Joining nodes cannot dial a client-only one, so that asks a peer for them. */
+  meetMoreNodes(): void {
+    const { options, self, routing, peers } = this.#deps;
+    const now = options.runtime.now();
+    if (now < this.#soughtAt + MEETING_GAP_MS) return;
+    this.#soughtAt = now;
+    peers.offerConnectedPeers();
+    routing.verifyWaitingNodes();
+    // For a neighbour, `checkLiveness` asks for the nodes near us.
+    if (self.isClientOnly)
+      for (const node of routing.closest(self.contact.key, 1)) routing.checkLiveness(node);
   }
 
   /** A claim with `wait` never rejects, so without this a job could run nowhere unnoticed. */
@@ -92,7 +107,8 @@ export class GroupSize {
     const { self, routing, reports } = this.#deps;
     const quorum = this.#quorumInForce;
     const detail = this.#whyBelowQuorum;
-    if (detail === undefined) return;
+    // The table of a client-only node is incomplete until it needs a quorum. Its undecided claims are reported instead.
+    if (detail === undefined || self.isClientOnly) return;
     const afterMs = this.#hasHadQuorum ? QUORUM_LOST_MS : times.silentNodeMs;
     const warning = new DisgoverError('CLAIM_UNDECIDED', detail);
     reports.raise({
@@ -112,22 +128,35 @@ export class GroupSize {
   /** Says why the quorum is missing, if it is. An idle node would not notice that for long, so this also pings quiet peers. */
   checkQuorum(): string | undefined {
     const { options, self, routing, liveness, quorum } = this.#deps;
-    const needed = this.#quorumInForce - 1;
+    if (options.quorum === undefined) return undefined;
+    const needed = this.#quorumInForce - this.#selfCount;
+    void this.#meetNeighbours();
+    if (routing.size < needed) this.meetMoreNodes();
     if (needed > 0)
       for (const node of routing.closest(self.contact.key, needed))
         if (liveness.reachedAt(node) < options.runtime.now() - QUIET_MS) void quorum.ping(node);
     return this.#whyBelowQuorum;
   }
 
+  /** As `reachesQuorum`, but without the nodes that are too new to have the copy of an owner. */
+  reachesInformedQuorum(): boolean | Promise<boolean> {
+    const { options, liveness } = this.#deps;
+    if (options.quorum === undefined) return true;
+    const mayMissOwner = liveness.recentlySilentNodes().length > 0;
+    return this.reachesQuorum(mayMissOwner ? options.runtime.now() - NEW_NODE_MS : Infinity);
+  }
+
   /** Whether as many nodes respond as the option `quorum` demands, including this one. Never rejects. */
-  reachesQuorum(): boolean | Promise<boolean> {
+  reachesQuorum(metBy = Infinity): boolean | Promise<boolean> {
     const { options, self, routing, liveness, quorum } = this.#deps;
     if (options.quorum === undefined) return true;
-    const needed = options.quorum - this.#selfCount;
-    const mayMissOwner = !this.#deps.groupTerms?.doAllPledge && liveness.recentlySilentNodes().length > 0;
-    const newSince = mayMissOwner ? options.runtime.now() - NEW_NODE_MS : Infinity;
-    const isNew = ({ id }: EncodedContact) => (this.#addedAt.get(id) ?? -Infinity) > newSince;
-    const nodes = routing.closest(self.contact.key, 2 * options.quorum).filter((node) => !isNew(node));
+    const meeting = this.#meetNeighbours();
+    if (meeting !== undefined) return meeting.then(() => this.reachesQuorum(metBy));
+    const needed = this.#quorumInForce - this.#selfCount;
+    if (routing.size < needed) this.meetMoreNodes();
+    const isNew = ({ id }: EncodedContact) => (this.#addedAt.get(id) ?? -Infinity) > metBy;
+    // A valid group has fewer than twice the quorum, but the table may still list as many former nodes.
+    const nodes = routing.closest(self.contact.key, 4 * options.quorum).filter((node) => !isNew(node));
     const since = options.runtime.now() - RECENT_RESPONSE_MS;
     const isReached = (node: EncodedContact) => liveness.reachedAt(node) >= since;
     const isEnough = () => nodes.filter(isReached).length >= needed;
@@ -139,10 +168,18 @@ export class GroupSize {
     });
   }
 
-  /** 0 for a client-only node, because its table is incomplete. Its undecided claims are reported instead. */
+  /** A client-only node defers the lookup that fills its table. `undefined` once that is done. */
+  #meetNeighbours(): Promise<void> | undefined {
+    const { self, selfLookup } = this.#deps;
+    if (this.#knowsNeighbours || !self.isClientOnly) return undefined;
+    return selfLookup.runNow().then(() => {
+      this.#knowsNeighbours = true;
+    });
+  }
+
   get #quorumInForce(): number {
-    const { options, self, groupTerms } = this.#deps;
-    return self.isClientOnly ? 0 : ((groupTerms?.current ?? options).quorum ?? 0);
+    const { options, groupTerms } = this.#deps;
+    return (groupTerms?.current ?? options).quorum ?? 0;
   }
 
   get #whyBelowQuorum(): string | undefined {

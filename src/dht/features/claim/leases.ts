@@ -17,7 +17,8 @@
 //
 // A sleep of the machine counts as elapsed time (`elapsed-clock.ts`).
 //
-// With `maxLeaseMs`, a lease also needs pledges (`pledges/rules.ts`). Their requests then take the place of the PINGs.
+// With `maxLeaseMs`, a lease needs pledges (`pledges/rules.ts`). Where all nodes pledge, it needs nothing else, and has no
+// witnesses.
 
 import type { Reporter } from '../../../base/conditions.js';
 import { DisgoverError } from '../../../base/errors.js';
@@ -25,12 +26,14 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Alarm } from '../../../base/runtime/alarms.js';
 import { CLOCK_RATIO, type ElapsedClock } from '../../../base/runtime/elapsed-clock.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { processOf } from '../../../base/wire/addresses.js';
+import { times } from '../../times.js';
 import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
 import type { LossCause } from './losses.js';
 import type { Book } from './pledges/book.js';
 import type { Books } from './pledges/books.js';
-import { Resumption, type ResumptionDeps, resumableUntil } from './resumption.js';
+import { Resumption, type ResumptionDeps, resumableUntil, type Suspension } from './resumption.js';
 import { Witnesses, type WitnessesDeps } from './witnesses.js';
 
 export type LeasesDeps = ResumptionDeps &
@@ -38,6 +41,7 @@ export type LeasesDeps = ResumptionDeps &
     readonly reports: Reporter;
     readonly elapsed: ElapsedClock;
     readonly books?: Books | undefined;
+    readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
   };
 
 export interface LeasedClaims {
@@ -50,7 +54,8 @@ export interface LeasedClaims {
 
 /** All claims with the same terms. */
 interface LeaseGroup extends LeaseTerms {
-  witnesses: Witnesses;
+  /** Absent while pledges alone decide. */
+  witnesses?: Witnesses | undefined;
   readonly book: Book | undefined;
   /** When the book was last sent for renewal. */
   renewedAt: number;
@@ -63,8 +68,9 @@ interface LeaseGroup extends LeaseTerms {
   graceUntil: number;
   /** When the last pause ended that has cost a renewal. */
   pausedAt: number;
-  /** Set while the lease is suspended. */
-  resumption?: Resumption | undefined;
+  suspension?: Suspension | undefined;
+  /** Resolves when the suspension ends. */
+  settled?: Resolvers<undefined> | undefined;
 }
 
 /** The owner gives up after this fraction of a lease. The margin allows for late timers and clock drift. */
@@ -117,12 +123,10 @@ export class Leases {
       return;
     }
     if (this.#groups.size === 0) this.#nextCheckAt = Number.POSITIVE_INFINITY;
-    const witnesses = [...this.#groups.values()].at(-1)?.witnesses ?? new Witnesses(this.#deps);
     const book = this.#deps.books?.of(terms);
-    if (book) book.onReceipt = () => this.#groups.get(keyOfTerms(terms))?.resumption && this.renewOrExpire();
+    if (book) book.onReceipt = () => this.#groups.get(keyOfTerms(terms))?.suspension && this.renewOrExpire();
     this.#groups.set(keyOfTerms(terms), {
       ...terms,
-      witnesses,
       book,
       renewedAt: NEVER,
       sleeps: [],
@@ -137,14 +141,14 @@ export class Leases {
   /** Set while the claims with these terms are suspended. Resolves when they are resumed or lost. */
   suspensionOf(terms: LeaseTerms): Promise<undefined> | undefined {
     this.renewOrExpireIfDue();
-    return this.#groups.get(keyOfTerms(terms))?.resumption?.ended;
+    return this.#groups.get(keyOfTerms(terms))?.settled?.promise;
   }
 
   remove(terms: LeaseTerms): void {
     const group = this.#groups.get(keyOfTerms(terms));
     if (group === undefined || --group.count > 0) return;
     this.#groups.delete(keyOfTerms(terms));
-    group.resumption?.end();
+    endSuspension(group);
     if (this.#groups.size === 0) this.#alarm?.cancel();
   }
 
@@ -164,11 +168,11 @@ export class Leases {
       const { leaseMs, isResumable } = group;
       group.book?.advance();
       this.#notePause(group, now);
-      if (group.resumption !== undefined) this.#settleSuspension(group, group.resumption, now);
+      if (group.suspension !== undefined) this.#settleSuspension(group, group.suspension, now);
       else if (isResumable) this.#suspendIfPaused(group, now);
-      if (group.resumption === undefined && this.#expiryOf(group) <= now) this.#endExpiredClaims(group, now);
+      if (group.suspension === undefined && this.#expiryOf(group) <= now) this.#endExpiredClaims(group, now);
       if (group.count === 0) continue;
-      const expiresAt = group.resumption?.deadline ?? this.#expiryOf(group);
+      const expiresAt = group.suspension?.deadline ?? this.#expiryOf(group);
       this.#nextExpiryAt = Math.min(this.#nextExpiryAt, expiresAt);
       const nextPingAt = this.#pingIfDue(group, now);
       nextCheckAt = Math.min(nextCheckAt, expiresAt, nextPingAt);
@@ -196,8 +200,18 @@ export class Leases {
    */
   #updateWitnesses(): void {
     const groups = [...this.#groups.values()];
-    for (const group of groups) group.witnesses = group.witnesses.thatCountedAt(group.earliestWonAt);
-    for (const witnesses of new Set(groups.map((group) => group.witnesses))) witnesses.update();
+    for (const group of groups)
+      group.witnesses = this.#deps.groupTerms?.doAllPledge
+        ? undefined
+        : (group.witnesses ?? this.#firstWitnessesOf(group)).thatCountedAt(group.earliestWonAt);
+    for (const witnesses of new Set(groups.map((group) => group.witnesses))) witnesses?.update();
+  }
+
+  /** For a new lease, or one that has so far run on pledges alone. */
+  #firstWitnessesOf(group: LeaseGroup): Witnesses {
+    if (group.book !== undefined) group.earliestWonAt = Math.max(group.earliestWonAt, this.#pledgedAt(group));
+    const shared = [...this.#groups.values()].findLast(({ witnesses }) => witnesses !== undefined);
+    return shared?.witnesses ?? new Witnesses(this.#deps);
   }
 
   /** Charges a sleep to the running leases. Returns whether there was one since the last call. */
@@ -210,23 +224,32 @@ export class Leases {
     // It is not known when the sleep began, so only a renewal from now on is free of it.
     const at = options.runtime.now();
     for (const group of this.#groups.values())
-      group.sleeps = [...group.sleeps.filter((sleep) => sleep.at >= this.#witnessedAt(group)), { at, ms }];
+      group.sleeps = [...group.sleeps.filter((sleep) => sleep.at >= this.#renewedAt(group)), { at, ms }];
     return true;
   }
 
   /** A lease runs from its last renewal or from when the claim was won, whichever is later. */
-  #witnessedAt(group: LeaseGroup): number {
-    return Math.max(group.witnesses.reachedAt, group.earliestWonAt);
+  #witnessedAt({ witnesses, earliestWonAt }: LeaseGroup): number {
+    return Math.max(witnesses?.reachedAt ?? Infinity, earliestWonAt);
+  }
+
+  /** Sleeps move it into the past. */
+  #pledgedAt({ book }: LeaseGroup): number {
+    return (book?.start ?? Infinity) - this.#sleptMs;
+  }
+
+  /** Earlier sleeps do not concern the lease. */
+  #renewedAt(group: LeaseGroup): number {
+    return group.witnesses === undefined ? this.#pledgedAt(group) : this.#witnessedAt(group);
   }
 
   #sleptMsOf(group: LeaseGroup): number {
-    return sleptMsSince(this.#witnessedAt(group), group);
+    return sleptMsSince(this.#renewedAt(group), group);
   }
 
   /** Sleeps move it into the past. */
   #leaseStartOf(group: LeaseGroup): number {
-    const pledgedAt = (group.book?.start ?? Number.POSITIVE_INFINITY) - this.#sleptMs;
-    return Math.min(this.#witnessedAt(group) - this.#sleptMsOf(group), pledgedAt);
+    return Math.min(this.#witnessedAt(group) - this.#sleptMsOf(group), this.#pledgedAt(group));
   }
 
   #expiryOf(group: LeaseGroup): number {
@@ -243,7 +266,7 @@ export class Leases {
           ? 'paused'
           : undefined;
     const lastsMs = GIVE_UP_FRACTION * group.leaseMs;
-    if (isInDoubt || this.#witnessedAt(group) - sleptMs + lastsMs <= now) {
+    if (group.witnesses && (isInDoubt || this.#witnessedAt(group) - sleptMs + lastsMs <= now)) {
       const cutoff = Math.max(now + sleptMs - lastsMs, group.earliestWonAt);
       group.earliestWonAt = this.#claims.endExpired(group, cutoff, cause ?? group.witnesses.whyNotReached);
     }
@@ -270,18 +293,32 @@ export class Leases {
     if (pausedMs >= PAUSE_FRACTION * group.leaseMs)
       group.graceUntil = this.#graceAfterPause(group, pausedMs, now);
     if (now < this.#expiryOf(group) || now >= group.graceUntil) return;
+    group.suspension = group.witnesses
+      ? this.#askWitnesses(group, group.witnesses, now)
+      : this.#awaitUnbrokenPledges(group, now);
+    group.graceUntil = NEVER;
+    if (group.suspension === undefined) return;
+    group.settled = withResolvers();
+    // Without a copy, a voter cannot tell that it takes an id from us.
+    this.#claims.endUnfinished(group);
+  }
+
+  #askWitnesses(group: LeaseGroup, witnesses: Witnesses, now: number): Suspension | undefined {
     const lease = {
       renewedAt: this.#leaseStartOf(group),
       // A witness that has left during the pause may have voted first.
-      witnesses: new Map(group.witnesses.presentAndFormer.map((node) => [processOf(node), node])),
+      witnesses: new Map(witnesses.presentAndFormer.map((node) => [processOf(node), node])),
       halfBy: group.graceUntil,
       allBy: now + GIVE_UP_FRACTION * group.leaseMs,
     };
-    group.graceUntil = NEVER;
-    if (now >= resumableUntil(this.#deps, lease)) return;
-    group.resumption = new Resumption(this.#deps, lease, () => this.renewOrExpire());
-    // Without a copy, a voter cannot tell that it takes an id from us.
-    this.#claims.endUnfinished(group);
+    if (now >= resumableUntil(this.#deps, lease)) return undefined;
+    return new Resumption(this.#deps, lease, () => this.renewOrExpire());
+  }
+
+  #awaitUnbrokenPledges(group: LeaseGroup, now: number): Suspension | undefined {
+    const { book, graceUntil: deadline } = group;
+    if (now >= this.#leaseStartOf(group) + times.longestPauseMs) return undefined;
+    return { deadline, verdictAt: (time) => (time < deadline && book?.mayResume ? 'resumed' : 'lost') };
   }
 
   /**
@@ -297,20 +334,19 @@ export class Leases {
   }
 
   /** The responses that resume a lease have renewed it like any others, so it still expires if they are fewer than `quorum`. */
-  #settleSuspension(group: LeaseGroup, resumption: Resumption, now: number): void {
-    const verdict = resumption.verdictAt(now);
+  #settleSuspension(group: LeaseGroup, suspension: Suspension, now: number): void {
+    const verdict = suspension.verdictAt(now);
     const awaitsPledges = verdict === 'resumed' && group.book !== undefined && this.#expiryOf(group) <= now;
     if (verdict === 'open' || awaitsPledges) return;
-    group.resumption = undefined;
     if (verdict === 'lost') this.#endExpiredClaims(group, now, true);
-    resumption.end();
+    endSuspension(group);
   }
 
   /** Pings the closest nodes if it is time to renew these leases. Returns when the next PINGs are due. */
   #pingIfDue(group: LeaseGroup, now: number): number {
     const { leaseMs, witnesses, book } = group;
     const leaseStart = this.#leaseStartOf(group);
-    const sentAt = book === undefined ? witnesses.pingedAt : group.renewedAt;
+    const sentAt = book === undefined && witnesses ? witnesses.pingedAt : group.renewedAt;
     // Like the start of the lease, the last PINGs are older by the time that the machine has slept since.
     const pingedAt = sentAt - sleptMsSince(sentAt + ROUNDING_MS, group);
     // Successful PINGs move `leaseStart` up to when they were sent. So if we have pinged since `leaseStart`,
@@ -321,9 +357,15 @@ export class Leases {
     if (dueAt > now) return dueAt;
     group.renewedAt = now;
     book?.renew(isRetry ? 'all' : 'enough');
-    witnesses.ping(isRetry ? 'all' : book ? 'relays' : 'enough', now);
+    witnesses?.ping(isRetry ? 'all' : book ? 'relays' : 'enough', now);
     return now + retryMs;
   }
+}
+
+function endSuspension(group: LeaseGroup): void {
+  group.suspension?.end?.();
+  group.settled?.resolve(undefined);
+  group.suspension = group.settled = undefined;
 }
 
 function sleptMsSince(time: number, { sleeps }: LeaseGroup): number {

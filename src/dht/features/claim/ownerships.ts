@@ -28,6 +28,7 @@ import type { FormerOwners } from './former-owners.js';
 import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
 import { Leases, type LeasesDeps } from './leases.js';
 import { type LossCause, Losses } from './losses.js';
+import type { Marks } from './marks.js';
 import type { Pledge } from './pledges/pledge.js';
 import { type DeadOwner, NO_STAMP } from './rounds.js';
 
@@ -117,9 +118,11 @@ export class Ownerships {
   // The results of `yieldedAt`.
   readonly #yieldedAt = new LatestMap<ContactId, number>(limits.claimCalls);
   readonly #losses: Losses;
+  readonly #marks: Marks;
   #isListening = false;
 
-  constructor(deps: OwnershipsDeps) {
+  constructor(deps: OwnershipsDeps, marks: Marks) {
+    this.#marks = marks;
     this.#deps = deps;
     this.#losses = new Losses(deps.reports);
     this.leases = new Leases(deps, {
@@ -395,7 +398,7 @@ export class Ownerships {
     const ownedContactOrThrow = () => this.#ownedContactOrThrow(id, claim);
     const oldContact = ownedContactOrThrow();
     const ttlMs = contacts.registrations.lifetimeMs(id);
-    await registrar.register({ id, data }, { ...options, ttlMs }, mode, {
+    await registrar.register({ id, data, ...this.#marks.for({}) }, { ...options, ttlMs }, mode, {
       keepsStamp: true,
       leaseMs,
       assertMayChange: ownedContactOrThrow,

@@ -4,7 +4,8 @@
 // A reservation normally ends when its claimant announces a contact. Otherwise two durations apply:
 // - It expires limits.cacheMs (30 s) after it was last granted, whatever the claimant does.
 // - When a rival asks for the id, the voter pings the claimant. The reservation ends early if the claimant
-//   has given up, or does not respond and was last heard from times.reservedMs (5 s) ago or more.
+//   has given up, or does not respond and was last heard from times.reservedMs (5 s) ago or more. A claimant
+//   whose pledges decide does not rely on that time, so it does not get it.
 
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../../base/id/key.js';
@@ -34,6 +35,7 @@ export interface ReservationsDeps
   readonly bootstrap: { readonly state: JoinState; readonly wasJoined: boolean };
   readonly pool: Pick<SessionPool, 'get' | 'active'>;
   readonly quorum: Pick<Quorum, 'mayBeCutOff'>;
+  readonly groupTerms?: { readonly doAllPledge: boolean } | undefined;
   readonly groupSize: { readonly isForming: boolean };
   readonly claims: { isClaiming(id: ContactId): boolean };
   readonly blockingCopies: BlockingCopies;
@@ -117,14 +119,14 @@ export class Reservations {
    * - Our full store may have evicted the copy.
    * - We have never reached our seeds, or too few of the expected nodes, and know nothing of the group's registrations.
    * - We may be on the smaller side of a partition. Other claimants check that for themselves, but a client-only
-   *   one may never have heard of the nodes on the other side.
+   *   one may never have heard of the nodes on the other side. With pledges, it needs a quorum anyway.
    */
-  #mustAbstain(key: Key, { peer }: Session): boolean {
+  #mustAbstain(key: Key, { peer, usesPledges }: Session): boolean {
     const { contacts, bootstrap, quorum, groupSize } = this.#deps;
     const hasNeverReachedGroup = bootstrap.state === 'isolated' && !bootstrap.wasJoined;
     if (hasNeverReachedGroup || groupSize.isForming || contacts.held.mayHaveEvicted(key)) return true;
     const isClaimantClientOnly = peer?.addresses.length === 0;
-    return isClaimantClientOnly && quorum.mayBeCutOff(key);
+    return isClaimantClientOnly && !usesPledges && quorum.mayBeCutOff(key);
   }
 
   /** The newest `stamp` that the claimant's takeover replaces, or NO_STAMP if it has asked for none. */
@@ -227,9 +229,10 @@ export class Reservations {
   async #endIfAbandoned(id: ContactId, reservation: Reservation): Promise<void> {
     if (reservation.isBeingChecked) return;
     reservation.isBeingChecked = true;
-    const { options, alarms } = this.#deps;
+    const { options, alarms, groupTerms } = this.#deps;
     const askedAt = options.runtime.now();
-    const respondBy = reservation.heardAt + times.reservedMs;
+    const isPledged = reservation.session.usesPledges && groupTerms?.doAllPledge;
+    const respondBy = reservation.heardAt + (isPledged ? 0 : times.reservedMs);
     // Do not rely on the PING's own timeout, which grows to seconds after a few failures.
     const timeoutMs = Math.max(respondBy - askedAt, 2 * limits.requestFloorMs);
     const pong = await Promise.race([

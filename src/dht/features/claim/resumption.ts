@@ -15,10 +15,10 @@
 //
 // That holds only if every voter is asked. So it is a doubt if a node is silent, has left, has restarted or runs an
 // earlier release, and if a response names a node that is not asked. The last is always so among more than k nodes.
+//
+// Where all nodes pledge, the pledges show whether there was a successor, and no such round is needed (`pledges/rules.ts`).
 
 import { evidenceOf } from '../../../base/evidence.js';
-import { limits } from '../../../base/limits.js';
-import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { processOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Nodes } from '../../../base/wire/messages.js';
@@ -41,8 +41,6 @@ export interface ExpiredLease {
   readonly allBy: number;
 }
 
-/** Copies have a third of their lifetime left when they are republished, so none expires within this time. */
-const MAX_PAUSE_MS = limits.registrationMs / 6;
 const RETRY_MS = times.probeMs / 2;
 
 /** Until this time, any successor must have met a node that has our copy, and that we can ask. */
@@ -54,15 +52,22 @@ export function resumableUntil(
   if (self.isClientOnly || witnesses.size === 0) return renewedAt;
   // Holders that are paused with us stop counting in the end. Nodes without a copy then grant the id as a new one.
   const doAllHoldCopies = witnesses.size < options.replicas;
-  return renewedAt + (doAllHoldCopies ? MAX_PAUSE_MS : times.silentNodeMs);
+  return renewedAt + (doAllHoldCopies ? times.longestPauseMs : times.silentNodeMs);
+}
+
+/** A lease that has run out, and may yet go on. */
+export interface Suspension {
+  readonly deadline: number;
+  /** With `resumed`, the lease goes on once it has been renewed. */
+  verdictAt(now: number): 'resumed' | 'lost' | 'open';
+  end?(): void;
 }
 
 /** One round of requests. */
-export class Resumption {
+export class Resumption implements Suspension {
   readonly #deps: ResumptionDeps;
   readonly #lease: ExpiredLease;
   readonly #onProgress: () => void;
-  readonly #ended = withResolvers<undefined>();
   #consents = 0;
   #hasDoubt = false;
   #hasEnded = false;
@@ -73,10 +78,6 @@ export class Resumption {
     this.#lease = lease;
     this.#onProgress = onProgress;
     for (const witness of this.#lease.witnesses.values()) void this.#askUntilAnswered(witness);
-  }
-
-  get ended(): Promise<undefined> {
-    return this.#ended.promise;
   }
 
   get deadline(): number {
@@ -92,7 +93,6 @@ export class Resumption {
 
   end(): void {
     this.#hasEnded = true;
-    this.#ended.resolve(undefined);
   }
 
   async #askUntilAnswered(witness: EncodedContact): Promise<void> {

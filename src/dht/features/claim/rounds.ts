@@ -13,7 +13,8 @@ export const OLDEST_STAMP = 1;
 export type OwnerStatus =
   | { readonly type: 'none' }
   | { readonly type: 'living'; readonly contact: EncodedContact }
-  | { readonly type: 'silent'; readonly copy: HostCopy; readonly silentSince: number }
+  /** `pledged`: the host is silent, and owns the id for no longer than its pledges last. */
+  | { readonly type: 'silent' | 'pledged'; readonly copy: HostCopy; readonly silentSince: number }
   /**
    * No host has confirmed the contact, but the cluster lists it, or keeps the id for a host that is unhealthy
    * or restarting.
@@ -45,6 +46,11 @@ export type AfterFind =
   | { readonly type: 'lose'; readonly owner: EncodedContact }
   | { readonly type: 'ballot'; readonly dead: DeadOwner }
   | { readonly type: 'awaitHost'; readonly copy: HostCopy; readonly until: number }
+  | {
+      readonly type: 'awaitPledges';
+      readonly dead: DeadOwner & { readonly owner: HostCopy };
+      readonly silentSince: number;
+    }
   | { readonly type: 'findAgain' };
 
 /** Chooses a claim's next step from what a find has shown about the id's owner. */
@@ -64,19 +70,26 @@ export function afterFind(status: OwnerStatus, timing: Timing): AfterFind {
     }
     case 'silent':
       return afterFindingSilentOwner(status.copy, status.silentSince, timing);
+    case 'pledged': {
+      const dead = deadOwnerOf(status.copy, timing);
+      return dead ? { type: 'awaitPledges', dead, silentSince: status.silentSince } : { type: 'findAgain' };
+    }
   }
 }
 
 function afterFindingSilentOwner(copy: HostCopy, silentSince: number, timing: Timing): AfterFind {
-  const { findStartedAt, deadAfterMs, newestRegistration } = timing;
+  const { findStartedAt, deadAfterMs } = timing;
   const waitEndsAt = silentSince + takeoverWaitMsOf(copy, deadAfterMs);
   // Only a find that *started* after the wait shows that the owner was unresponsive for all of it.
   if (findStartedAt < waitEndsAt) return { type: 'awaitHost', copy, until: waitEndsAt };
-  const ownerStamp = ballotStampOf(copy);
-  // If we have heard of a newer registration than this one, its host may be running, so search for it first.
-  const hasMissedNewerOwner = newestRegistration.stamp > ownerStamp;
-  if (hasMissedNewerOwner && !hasSearchedLongEnough(timing)) return { type: 'findAgain' };
-  return { type: 'ballot', dead: { stamp: Math.max(ownerStamp, newestRegistration.stamp), owner: copy } };
+  const dead = deadOwnerOf(copy, timing);
+  return dead ? { type: 'ballot', dead } : { type: 'findAgain' };
+}
+
+/** `undefined` if we have heard of a newer registration. Its host may be running, so we search for it first. */
+function deadOwnerOf(owner: HostCopy, timing: Timing): (DeadOwner & { owner: HostCopy }) | undefined {
+  const stamp = Math.max(ballotStampOf(owner), timing.newestRegistration.stamp);
+  return stamp > ballotStampOf(owner) && !hasSearchedLongEnough(timing) ? undefined : { stamp, owner };
 }
 
 /**

@@ -20,6 +20,9 @@
 //
 // A dial that starts during a partition can fail after the partition heals. So before the first takeover, one
 // more probe must fail on a new dial.
+//
+// All of this is needed only to judge that a host is dead. A host whose pledges decide that is merely probed, so that the
+// waiting claims notice its return.
 
 import { DisgoverError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
@@ -44,13 +47,14 @@ import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import type { Quorum } from '../../kademlia/quorum/quorum.js';
 import { times } from '../../times.js';
 import type { GroupSize } from './group-size.js';
+import type { Marks } from './marks.js';
 import { witnessCountOf } from './witnesses.js';
 
 export type SilentHostsDeps = HostChecksDeps &
   Pick<NodeDeps, 'options' | 'routing'> & {
     readonly quorum: Pick<Quorum, 'reachesMajority' | 'pingTimeoutMs'>;
     readonly hostChecks: Pick<HostChecks, 'ask'>;
-    readonly groupSize: Pick<GroupSize, 'reachesQuorum'>;
+    readonly groupSize: Pick<GroupSize, 'reachesInformedQuorum'>;
     readonly roundTrip: { readonly pauseMs: number };
     readonly liveness: Pick<Liveness, 'recentlySilentNodes' | 'prolongQuarantine'>;
   };
@@ -61,6 +65,8 @@ interface SilentHost {
   id?: HostCopy['host'];
   /** When the wait for this host began. It is reset whenever the host may still be running. */
   silentSince: number;
+  /** Whether a claim needs to know that the host is dead. */
+  isJudged?: boolean;
   /** The longest lease among the host's copies that claims have seen. */
   longestLeaseMs: number;
   /** The `stamp` of the host's newest registration that claims have seen. */
@@ -116,8 +122,10 @@ export class SilentHosts {
   readonly #deps: SilentHostsDeps;
   // Holds only the hosts that a claim is waiting for, or has needed within the last LINGER_MS.
   readonly #hosts = new LazyMap<string, SilentHost>();
+  readonly #marks: Pick<Marks, 'isPledged'>;
 
-  constructor(deps: SilentHostsDeps) {
+  constructor(deps: SilentHostsDeps, marks: Pick<Marks, 'isPledged'>) {
+    this.#marks = marks;
     this.#deps = deps;
   }
 
@@ -151,6 +159,10 @@ export class SilentHosts {
     if (existingHost === undefined) {
       this.#deps.routing.verifyWaitingNodes();
       void this.#keepProbing(host, copy);
+    }
+    if (!host.isJudged && !this.#marks.isPledged(copy)) {
+      host.isJudged = true;
+      this.#restartSilence(host);
       void this.#watchForPartition(host, copy);
     }
     return host;
@@ -365,7 +377,10 @@ export class SilentHosts {
    */
   async #reachesMajority(copy: HostCopy, silentNodes: readonly EncodedContact[] = []): Promise<boolean> {
     const { quorum, groupSize } = this.#deps;
-    const checks = [quorum.reachesMajority(copy.contact.key, [], silentNodes), groupSize.reachesQuorum()];
+    const checks = [
+      quorum.reachesMajority(copy.contact.key, [], silentNodes),
+      groupSize.reachesInformedQuorum(),
+    ];
     return !(await Promise.all(checks)).includes(false);
   }
 
@@ -391,7 +406,7 @@ export class SilentHosts {
     for (let round = 0; this.#isStillProbing(host); round++) {
       const hasClaims = host.waitingClaims.size > 0;
       // The final check has a probe of its own. It runs ahead of time, so that the claims find its result cached.
-      if (hasClaims && this.#isFinalCheckDue(host)) void this.isDead(copy, 0);
+      if (hasClaims && host.isJudged && this.#isFinalCheckDue(host)) void this.isDead(copy, 0);
       else if (hasClaims || round % this.#roundsPerIdleProbe(host) === 0)
         void this.#probe(host, copy, { overNewDial: false });
       this.#keepOutOfLookups(copy);

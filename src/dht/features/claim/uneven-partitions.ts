@@ -7,8 +7,6 @@
 // Invariant: once we have missed as many nodes as an id has holders, a ballot runs only if
 // - no node that responds to us hears from one that does not, and
 // - the nodes that have just come back are too few to be all holders of an id, and we have a quorum without them.
-//
-// Where all owners need pledges, none can be hidden, and no ballot waits.
 
 import { limits } from '../../../base/limits.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
@@ -29,7 +27,6 @@ export interface UnevenPartitionsDeps {
   readonly client: Pick<RpcClient, 'askToProbe'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'isSilent'>;
   readonly quorum: Pick<Quorum, 'ping'>;
-  readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
 }
 
 /** A node that has responded within this time is not missed. No other side can have replaced it as a holder so soon. */
@@ -53,7 +50,7 @@ export class UnevenPartitions {
 
   /** Whether a ballot must wait. Never rejects. */
   mayHideOwner(): boolean | Promise<boolean> {
-    return !this.#deps.groupTerms?.doAllPledge && !this.#missesFew() && this.#check();
+    return !this.#missesFew() && this.#check();
   }
 
   /** The fewest nodes that can hide an owner. In a larger group, half of `k` can be all holders on one side. */

@@ -10,6 +10,7 @@ describe('a node that begins a new edition of the book at every request', () => 
     const keeper = new Keeper(EncodedContact.from({ id: idOf('node') }), {
       now: () => 0,
       tokenAt: () => 'book',
+      isOwned: () => false,
       names: () => Array.from({ length: 1_000 }, (_, i) => String(i)),
       onReceipt() {},
       async request() {

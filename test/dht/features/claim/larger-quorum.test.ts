@@ -2,12 +2,13 @@ import { expect } from 'chai';
 import { idOf } from '../../../../src/index.js';
 import { SimulatedGroup } from '../../../support/simulated-group.js';
 
-/** Two nodes with `quorum: 2` have met one with `quorum: 4`, so they need three pledges. */
+/** Three nodes with `quorum: 2` have met one with `quorum: 4`, so they need three pledges. One of them has crashed. */
 const afterMeeting = (scenario: (group: SimulatedGroup) => Promise<void>) =>
   new SimulatedGroup(1, { quorum: 2, maxLeaseMs: 5_000 }).run(async (group) => {
-    await group.startMany(2);
+    await group.startMany(3);
     await group.start('strict', ['node-0'], { quorum: 4 });
     await group.runtime.sleep(6_000);
+    group.kill('node-2');
     await scenario(group);
   });
 
@@ -31,6 +32,19 @@ describe("a peer's larger quorum", () => {
       await group.runtime.sleep(10_000);
       expect(stillOwns()).to.equal(true);
       expect(await outcomeAt(group)).to.deep.equal({ claim: true, warns: true });
+    }));
+
+  it('does not count in a group that has been too small for two quorums, even without a spare node', () =>
+    new SimulatedGroup(1, { quorum: 3, maxLeaseMs: 5_000 }).run(async (group) => {
+      await group.startMany(3);
+      const { stillOwns } = await group.get('node-1').claim({ name: 'cart' });
+      await group.start('mistyped', ['node-0'], { quorum: 4 });
+      await group.runtime.sleep(10_000);
+      group.kill('mistyped');
+      await group.runtime.sleep(10_000);
+      expect(stillOwns()).to.equal(true);
+      expect(await outcomeAt(group)).to.include({ claim: true });
+      expect(group.all.map((node) => node.readiness().isReady)).to.deep.equal([true, true, true]);
     }));
 
   it('is reported as missing once the peer has crashed', () =>

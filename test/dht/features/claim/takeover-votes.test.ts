@@ -40,16 +40,19 @@ describe('TakeoverVotes', () => {
 
   it('ends the silence of a host that resumes, but not for another key that names its address', () => {
     const hang = () => new Promise(() => {});
-    const silentHosts = new SilentHosts({
-      options: { runtime },
-      alarms: { sleep: hang },
-      self: { contact: encodedNodeOf('own'), isAt: () => false, canDial: () => true },
-      liveness: { prolongQuarantine() {} },
-      routing: { verifyWaitingNodes() {}, lastIdAt() {}, closest: () => [] },
-      client: { confirm: hang },
-      quorum: { reachesMajority: hang },
-      groupSize: { reachesQuorum: hang },
-    } as never);
+    const silentHosts = new SilentHosts(
+      {
+        options: { runtime },
+        alarms: { sleep: hang },
+        self: { contact: encodedNodeOf('own'), isAt: () => false, canDial: () => true },
+        liveness: { prolongQuarantine() {} },
+        routing: { verifyWaitingNodes() {}, lastIdAt() {}, closest: () => [] },
+        client: { confirm: hang },
+        quorum: { reachesMajority: hang },
+        groupSize: { reachesInformedQuorum: hang },
+      } as never,
+      { isPledged: () => false },
+    );
     const transport = { type: 'memory', host: 'owner', port: 1 };
     const atOwnersAddress = (name: string) => EncodedContact.from({ id: encodedNodeOf(name).id, transport });
     const copy = { ...actorOf('a'), contact: atOwnersAddress('actor') };

@@ -53,7 +53,7 @@ export class Book {
   // One entry for each claim, running or won.
   readonly #wanted = new Set<Token>();
   readonly #owned = new Map<Token, Owned>();
-  readonly #waiters = new Map<Token, () => void>();
+  readonly #waiters = new Map<Token, { isDone(): boolean; resolve(): void }>();
   #lastNumber = 0;
   #pauseMs = FIRST_PAUSE_MS;
   #retry: Alarm | undefined;
@@ -70,9 +70,10 @@ export class Book {
       now: () => deps.elapsed.now(),
       tokenAt: ({ key }) => tokenOf(keyOf(Uint8Array.of(...secret, ...key))),
       names: () => [...this.#wanted, ...this.#owned.keys()],
+      isOwned: (name) => this.#owned.has(name),
       request: (node, changes) => this.#request(node, changes),
       onReceipt: () => {
-        for (const [name, resolve] of this.#waiters) if (this.isPledged(name)) resolve();
+        for (const { isDone, resolve } of this.#waiters.values()) if (isDone()) resolve();
         this.onReceipt?.();
       },
     });
@@ -101,11 +102,17 @@ export class Book {
     return this.#startOfNew(wantedName) > NEVER;
   }
 
-  /** Resolves when a receipt completes the quorum for the wanted name, or after the time. */
-  async awaitPledges(name: Token, ms: number): Promise<void> {
+  /** For how long a quorum still refuses the wanted name. Infinite until that many nodes have responded. */
+  refusalMsOf(name: Token): number {
+    const times = this.#keepers.all.map((keeper) => keeper.freeAt(name)).sort((a, b) => (a < b ? -1 : 1));
+    return Math.max(0, (times[this.terms.quorum - 1] ?? Infinity) - this.#deps.elapsed.now());
+  }
+
+  /** Keeps asking for the wanted name, until `isDone` holds after a receipt, or for this long. */
+  async askUntil(name: Token, isDone: () => boolean, ms: number): Promise<void> {
     let alarm: Alarm | undefined;
     await new Promise<void>((resolve) => {
-      this.#waiters.set(name, resolve);
+      this.#waiters.set(name, { isDone, resolve });
       alarm = this.#deps.alarms.after(ms, resolve);
       this.#retry ??= this.#retryLater();
     });
@@ -127,7 +134,7 @@ export class Book {
   /** Gives up a wanted or owned name. */
   remove(name: Token): void {
     if (!this.#wanted.delete(name) && !this.#owned.delete(name)) return;
-    this.#waiters.get(name)?.();
+    this.#waiters.get(name)?.resolve();
     for (const keeper of this.#keepers.all) keeper.remove(name);
     this.#removalRetriesLeft = Math.ceil(this.lease.leaseMs / REMOVAL_RETRY_MS);
     this.#retryRemovalsLater();
@@ -208,8 +215,16 @@ export class Book {
     const { quorum } = this.terms;
     if (which === 'enough' && this.#waiters.size === 0) this.#keepers.trim(quorum, this.#owned);
     this.#keepers.fill(quorum, which);
+    this.#keepers.seekSpares(quorum);
     this.#requests.repeatStuck();
     for (const keeper of this.#keepers.all) keeper.renew();
+  }
+
+  /** Whether a quorum may still have pledges that have had no break since the book's lease ran. */
+  get mayResume(): boolean {
+    const runsUntil = leaseEndOf(this.start, this.lease.leaseMs);
+    const unbroken = this.#keepers.all.filter(({ receipt }) => receipt && receipt.unbrokenSince < runsUntil);
+    return unbroken.length >= this.terms.quorum;
   }
 
   /** Extends the leases by the latest receipts. */

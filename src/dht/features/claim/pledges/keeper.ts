@@ -16,6 +16,7 @@ export interface KeeperDeps {
   /** Each node knows the book by another token, so that none can change it elsewhere in the host's name. */
   tokenAt(node: EncodedContact): Token;
   names(): Iterable<Token>;
+  isOwned(name: Token): boolean;
   /** Resolves to `undefined` if the node keeps no books. */
   request(node: EncodedContact, changes: Changes): Promise<Pledged | undefined>;
   onReceipt(): void;
@@ -36,11 +37,13 @@ export class Keeper {
   #edition = NO_EDITION;
   // These two have at most the names of the book.
   #toAdd: Set<Token>;
-  readonly #refused = new Set<Token>();
+  /** With the earliest time at which each refusal may end. */
+  readonly #refused = new Map<Token, number>();
   // Has at most the names that the node has in the book, and those of the last request.
   readonly #toRemove = new Set<Token>();
   /** The names of the requests since the last receipt, which the node may have added. */
   readonly #unconfirmed = new Set<Token>();
+  #unbrokenSince: number | undefined;
   #isRenewalDue = false;
   #isSending = false;
   #isStopped = false;
@@ -65,9 +68,14 @@ export class Keeper {
     return this.#refused.has(name);
   }
 
+  /** From when the node can pledge a wanted name. Infinite until it has responded to the request for it. */
+  freeAt(name: Token): number {
+    return this.#refused.get(name) ?? (this.#toAdd.has(name) ? Infinity : -Infinity);
+  }
+
   lacksAnyOf(names: { has(name: Token): boolean }): boolean {
     for (const name of this.#toAdd) if (names.has(name)) return true;
-    for (const name of this.#refused) if (names.has(name)) return true;
+    for (const name of this.#refused.keys()) if (names.has(name)) return true;
     return false;
   }
 
@@ -87,7 +95,7 @@ export class Keeper {
 
   /** Also asks again for the names that the node has refused. */
   renew(): void {
-    for (const name of this.#refused) this.#toAdd.add(name);
+    for (const name of this.#refused.keys()) this.#toAdd.add(name);
     this.#isRenewalDue = true;
     this.#wake();
   }
@@ -158,7 +166,11 @@ export class Keeper {
       listenedMs = Infinity,
       countedMs = Infinity,
       refused = [],
+      refusedMs = 0,
     } = response ?? {};
+    const receivedAt = this.#deps.now();
+    if (edition !== this.#edition || added.some(this.#deps.isOwned)) this.#unbrokenSince = receivedAt;
+    this.#unbrokenSince ??= receivedAt;
     if (response === undefined || edition !== this.#edition) {
       this.#edition = edition;
       this.#toAdd = new Set(response && this.#deps.names());
@@ -168,9 +180,9 @@ export class Keeper {
     for (const [i, name] of added.entries()) {
       this.#unconfirmed.delete(name);
       this.#refused.delete(name);
-      if (this.#toAdd.delete(name) && refused.includes(i)) this.#refused.add(name);
+      if (this.#toAdd.delete(name) && refused.includes(i)) this.#refused.set(name, receivedAt + refusedMs);
     }
-    this.receipt = { sentAt, receivedAt: this.#deps.now(), listenedMs, countedMs };
+    this.receipt = { sentAt, receivedAt, listenedMs, countedMs, unbrokenSince: this.#unbrokenSince };
     return true;
   }
 }

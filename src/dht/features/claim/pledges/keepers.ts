@@ -6,10 +6,12 @@ import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Token } from '../../../../base/wire/messages.js';
 import type { NodeDeps } from '../../../entities/deps.js';
 import type { Liveness } from '../../../kademlia/liveness/liveness.js';
+import type { GroupSize } from '../group-size.js';
 import { Keeper, type KeeperDeps } from './keeper.js';
 
 export interface KeepersDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {
   readonly liveness: Pick<Liveness, 'recentlySilentNodes'>;
+  readonly groupSize: Pick<GroupSize, 'meetMoreNodes'>;
 }
 
 const SPARES = 2;
@@ -43,6 +45,12 @@ export class Keepers {
       if (known !== undefined) known.node = node;
       else if (missing-- > 0) this.#add(node);
     }
+  }
+
+  /** Looks for further nodes, unless the spares are there or the group cannot have any more. */
+  seekSpares(quorum: number): void {
+    const wanted = Math.min(quorum + SPARES, 2 * quorum - 1);
+    if (this.all.filter(isResponding).length < wanted) this.#deps.groupSize.meetMoreNodes();
   }
 
   /** If enough keepers have all the names, drops the others. The most recent receipts stay. */

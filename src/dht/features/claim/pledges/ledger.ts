@@ -14,6 +14,7 @@ import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { BookChanges, Pledged, Token } from '../../../../base/wire/messages.js';
 import { NO_EDITION, tokenOf } from '../../../../base/wire/pledge-parts.js';
 import type { ResolvedOptions } from '../../../options.js';
+import { times } from '../../../times.js';
 import { countsSinceAfter, type Terms, verdictOnName, verdictOnRequest } from './rules.js';
 
 export interface LedgerDeps {
@@ -65,8 +66,8 @@ export class Ledger {
   readonly #byName = new Map<Token, KeptBook>();
   #forgotAt: number;
   #sweptAt: number;
-  /** Only a larger `maxLeaseMs` than this makes the node young again. A later burst of claims does not. */
-  #oldEnoughForMs = 0;
+  /** Neither a later burst of claims nor a peer's larger `maxLeaseMs` takes a node's readiness away. */
+  #hasComeOfAge = false;
   /** It starts at a random number, so that a restarted node repeats no edition. */
   #lastEdition: number;
 
@@ -84,7 +85,7 @@ export class Ledger {
       name: 'young',
       warning: new DisgoverError('NOT_READY', detail),
       level: 'info',
-      lasts: () => this.#isYoung,
+      lasts: () => this.isYoung,
     });
   }
 
@@ -92,20 +93,19 @@ export class Ledger {
     return this.#deps.options.runtime.now();
   }
 
-  get #isYoung(): boolean {
-    const { maxLeaseMs } = this.#terms.current;
-    if (maxLeaseMs <= this.#oldEnoughForMs) return false;
+  get isYoung(): boolean {
+    if (this.#hasComeOfAge) return false;
     const now = this.#now;
-    const oldAt = this.#listensSince + maxLeaseMs;
+    const oldAt = this.#listensSince + this.#terms.current.maxLeaseMs;
     const isFilling = ({ hasMore, expiresAt }: KeptBook) => hasMore && now < expiresAt;
     if (now < oldAt || (now < oldAt + MAX_FILLING_MS && [...this.#latestByHost.values()].some(isFilling)))
       return true;
-    this.#oldEnoughForMs = maxLeaseMs;
+    this.#hasComeOfAge = true;
     return false;
   }
 
   whyYoung(): string | undefined {
-    if (!this.#isYoung) return undefined;
+    if (!this.isYoung) return undefined;
     const { maxLeaseMs } = this.#terms.current;
     const origin = maxLeaseMs === this.#deps.options.maxLeaseMs ? '' : ' (raised by a peer)';
     const until =
@@ -159,9 +159,9 @@ export class Ledger {
     return this.#responseOf(usage, book, refused, Number.isFinite(freeAt) ? Math.ceil(freeAt - now) : 0);
   }
 
-  /** Frees the memory of books that have expired too long ago for that to matter to any lease. */
+  /** Frees the memory of books that have expired too long ago for that to matter to any lease, even a paused host's. */
   dropExpired(): void {
-    this.#discardExpiredBy(this.#now - this.#terms.current.maxLeaseMs);
+    this.#discardExpiredBy(this.#now - Math.max(this.#terms.current.maxLeaseMs, times.longestPauseMs));
   }
 
   /** `undefined` if the request is to be ignored. */

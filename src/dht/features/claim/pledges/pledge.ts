@@ -38,8 +38,21 @@ export class Pledge {
   /** Resolves to whether a quorum pledges the name within the time. */
   async isGivenWithin(ms: number): Promise<boolean> {
     this.ask();
-    if (this.#state === 'wanted') await this.book.awaitPledges(this.#name, ms);
+    if (this.#state === 'wanted') await this.book.askUntil(this.#name, () => this.isGiven, ms);
     return this.isGiven;
+  }
+
+  /** For how long other processes' pledges keep a quorum from giving this one. Infinite if that is not known. */
+  get refusalMs(): number {
+    return this.#state === 'wanted' ? this.book.refusalMsOf(this.#name) : Infinity;
+  }
+
+  /** Asks, and resolves to `refusalMs` when a quorum has responded, or after the time. */
+  async refusalMsWithin(ms: number): Promise<number> {
+    this.ask();
+    const isKnown = () => this.refusalMs < Infinity;
+    if (this.#state === 'wanted' && !isKnown()) await this.book.askUntil(this.#name, isKnown, ms);
+    return this.refusalMs;
   }
 
   /** Starts the lease, if a quorum pledges the name. */

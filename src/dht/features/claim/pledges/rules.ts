@@ -9,15 +9,21 @@
 // 2. A node counts only from when it last forgot something, by starting or by discarding an expired book. A lease runs
 //    from an instant after the last forgetting of M nodes, and before the requests to them were sent (`book.ts`).
 // 3. No lease is longer than L. For a lease that is not running, a node counts only once it has listened for L.
+// 4. A lease that has run out during a pause resumes only with nodes whose pledges have had no break since it ran.
+// 5. A peer's larger M counts unless the group has had fewer than 2M nodes for all of the last L (`terms.ts`).
 //
 // Invariant: no two processes have a running lease of one name, if at most 2M - 1 nodes listen at any instant, clocks drift
-// by less than 5 % and show a sleep, and all nodes use the same M and L (`terms.ts`).
+// by less than 5 % and show a sleep, and all nodes use the same M and L, or have met since these changed.
 //
 // Proof: let A have won first, let B win from the instant b, and let both own afterwards. Let a be the last instant up to
 // b from which A's lease ran, so it lies less than L before b. B's M nodes are L old, so they were listening at a, like
 // A's M. One node is in both sets, and held A's pledge beyond b. So it refused B, or it forgot after b and does not count.
 //
-// Ballots, copies and routing are no part of this. They choose one of several claimants, and let others find the owner.
+// Nor does a lease resume after a successor has come and gone: one of its M nodes would have broken its pledge for that.
+//
+// Where all nodes pledge, nothing else decides who owns a name: no majority of known nodes, no witnesses, and no wait for a
+// former owner. A ballot only chooses one of several claimants, and shows whether a host has registered the name without a
+// claim. Copies let others find the owner. While a node lacks the option, the safeguards of `claims.ts` apply as well.
 //
 // This file has the decisions of both sides as pure functions, so that the search in `test/proof` runs the very same code.
 
@@ -67,11 +73,29 @@ export interface Receipt {
   readonly receivedAt: number;
   readonly listenedMs: number;
   readonly countedMs: number;
+  /** Since this response, the node has had the name in the book without a break. */
+  readonly unbrokenSince: number;
 }
 
 export interface Terms {
   readonly quorum: number;
   readonly maxLeaseMs: number;
+}
+
+/** Whether so many nodes could hold two quorums that have no node in common. */
+export function isTooLargeFor(quorum: number, nodeCount: number): boolean {
+  return nodeCount >= 2 * quorum;
+}
+
+/**
+ * The number of pledges that a host needs. At most 2M - 1 nodes have its own M, so with d others that have a larger one,
+ * M + ⌈d / 2⌉ is still a majority of all.
+ * @param hasBeenSmall Whether the host has known of fewer than 2M nodes for all of the last L. A present count is not
+ *   enough, because a running lease may rest on nodes that have left since.
+ */
+export function quorumInForce(own: number, ofPeers: readonly number[], hasBeenSmall: boolean): number {
+  const larger = ofPeers.filter((quorum) => quorum > own);
+  return hasBeenSmall ? own : Math.min(own + Math.ceil(larger.length / 2), Math.max(own, ...larger));
 }
 
 export function leaseEndOf(start: number, leaseMs: number, clockRatio = CLOCK_RATIO): number {
@@ -89,7 +113,8 @@ export function leaseStartOf(
   clockRatio = CLOCK_RATIO,
 ): number {
   if (receipts.length < quorum) return NEVER;
-  const spans = receipts.map(({ sentAt, receivedAt, listenedMs, countedMs }) => {
+  const usable = receipts.filter(({ unbrokenSince }) => runsUntil === NEVER || unbrokenSince < runsUntil);
+  const spans = usable.map(({ sentAt, receivedAt, listenedMs, countedMs }) => {
     const isRenewal = receivedAt < runsUntil;
     const ms = isRenewal ? countedMs : Math.min(countedMs, listenedMs - maxLeaseMs);
     return { from: receivedAt - clockRatio * ms, to: sentAt };

@@ -1,24 +1,20 @@
-// The `quorum` and `maxLeaseMs` that a node goes by. While a deploy changes them, it uses the largest of any node that has
-// been in its routing table, until that node says goodbye or another one takes its address. Neither silence nor a refused
-// connection ends that, since the node may be running behind a firewall.
-//
-// A larger quorum counts only as far as the group can have grown. At most 2M - 1 nodes have our M, so with d others that
-// have a larger one, M + ⌈d / 2⌉ is still a majority of all. So one peer with a mistyped value raises our quorum by only
-// one, which a group with a spare node can still reach.
+// The `quorum` and `maxLeaseMs` that a node goes by. While a deploy changes them, the values of every node that it has met
+// count (`met-nodes.ts`): the largest `maxLeaseMs`, and a larger quorum as far as the group can have grown (`rules.ts`).
 
 import type { Reporter } from '../../../../base/conditions.js';
 import { DisgoverError } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { limits } from '../../../../base/limits.js';
 import { LatestMap } from '../../../../base/runtime/latest-map.js';
-import { haveSameAddresses, placeTextOf, processOf } from '../../../../base/wire/addresses.js';
+import { placeTextOf, processOf } from '../../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Hello } from '../../../../base/wire/messages.js';
 import type { NodeDeps } from '../../../entities/deps.js';
 import type { Liveness } from '../../../kademlia/liveness/liveness.js';
-import type { Terms } from './rules.js';
+import { MetNodes } from '../met-nodes.js';
+import { isTooLargeFor, quorumInForce, type Terms } from './rules.js';
 
-export interface GroupTermsDeps extends Pick<NodeDeps, 'options' | 'routing'> {
+export interface GroupTermsDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {
   readonly liveness: Pick<Liveness, 'track' | 'hasDeparted' | 'isSurelyGone'>;
   readonly reports: Pick<Reporter, 'raise'>;
 }
@@ -31,37 +27,40 @@ interface Peer extends Terms {
 export class GroupTerms {
   readonly #deps: GroupTermsDeps;
   readonly #own: Terms;
+  readonly #met: MetNodes;
   // Peers with other terms: those that have only sent HELLO, and by process those that have been in the routing table.
   readonly #greeted = new LatestMap<ContactId, Peer>(limits.sessions);
-  readonly #met = new LatestMap<string, Peer>(limits.sessions);
+  readonly #differing = new LatestMap<string, Peer>(limits.sessions);
+  /** Since when this node has known of too few nodes for two of its quorums. Infinite while it knows of more. */
+  #smallSince: number;
 
   constructor(deps: GroupTermsDeps) {
-    const { quorum = 0, maxLeaseMs = 0 } = deps.options;
+    const { quorum = 0, maxLeaseMs = 0, runtime } = deps.options;
     this.#deps = deps;
     this.#own = { quorum, maxLeaseMs };
+    this.#met = new MetNodes(deps.liveness);
+    this.#smallSince = runtime.now();
   }
 
   get current(): Terms {
-    if (this.#met.size === 0) return this.#own;
-    const all = [this.#own, ...this.#differingPeers()];
-    const quorums = all.map(({ quorum }) => quorum);
-    const majority = this.#own.quorum + Math.ceil(quorums.filter((one) => one > this.#own.quorum).length / 2);
-    return {
-      quorum: Math.min(majority, Math.max(...quorums)),
-      maxLeaseMs: Math.max(...all.map(({ maxLeaseMs }) => maxLeaseMs)),
-    };
+    if (this.#differing.size === 0) return this.#own;
+    const peers = this.#differingPeers();
+    const maxLeaseMs = Math.max(this.#own.maxLeaseMs, ...peers.map((peer) => peer.maxLeaseMs));
+    const hasBeenSmall = this.#deps.options.runtime.now() >= this.#smallSince + maxLeaseMs;
+    const quorums = peers.map(({ quorum }) => quorum);
+    return { quorum: quorumInForce(this.#own.quorum, quorums, hasBeenSmall), maxLeaseMs };
   }
 
-  /** Whether every owner needs pledges, as far as this node knows. A claim then need not wait for copies to turn up. */
+  /** Whether all listening nodes keep books, as far as this one knows. Pledges alone then decide. */
   get doAllPledge(): boolean {
-    return this.#differingPeers().every(({ maxLeaseMs }) => maxLeaseMs > 0);
+    return this.#differing.size === 0 || this.#differingPeers().every(({ maxLeaseMs }) => maxLeaseMs > 0);
   }
 
   /** Called for the HELLO of a listening peer. */
   onHello({ contact: node, quorum = 0, maxLeaseMs = 0 }: Hello): void {
     if (quorum === this.#own.quorum && maxLeaseMs === this.#own.maxLeaseMs) {
       this.#greeted.delete(node.id);
-      this.#met.delete(processOf(node));
+      this.#differing.delete(processOf(node));
       return;
     }
     this.#greeted.set(node.id, { node, quorum, maxLeaseMs: Math.min(maxLeaseMs, limits.republishMs) });
@@ -70,13 +69,12 @@ export class GroupTerms {
 
   onNodeAdded(node: EncodedContact): void {
     const { id } = node;
-    for (const [process, former] of this.#met)
-      if (former.node.id !== id && haveSameAddresses(former.node, node)) this.#met.delete(process);
+    this.#met.add(node);
+    this.recount(node);
     const peer = this.#greeted.get(id);
     if (peer === undefined) return;
-    const { liveness, reports } = this.#deps;
-    this.#met.set(processOf(peer.node), peer);
-    liveness.track(peer.node);
+    const { reports } = this.#deps;
+    this.#differing.set(processOf(node), { ...peer, node });
     const theirs = textOf(peer);
     const effect =
       peer.maxLeaseMs === 0 ? 'so claims are not proved yet' : 'so claims may need more nodes or more time';
@@ -92,16 +90,25 @@ export class GroupTerms {
     });
   }
 
+  /** Called when a node may have departed. */
+  recount(newcomer?: EncodedContact): void {
+    const { options, self } = this.#deps;
+    this.#met.dropDeparted(newcomer);
+    const isLarge = isTooLargeFor(this.#own.quorum, this.#met.size + (self.isClientOnly ? 0 : 1));
+    this.#smallSince = isLarge ? Infinity : Math.min(this.#smallSince, options.runtime.now());
+  }
+
   /** A peer that has probably crashed matters to the operator only while its values are in use. */
   #isWorthWarning({ node, quorum, maxLeaseMs }: Peer): boolean {
-    const hasLargerValue = quorum > this.#own.quorum || maxLeaseMs > this.#own.maxLeaseMs;
-    return hasLargerValue || !this.#deps.liveness.isSurelyGone(node);
+    const raisesQuorum = quorum > this.#own.quorum && this.current.quorum > this.#own.quorum;
+    return raisesQuorum || maxLeaseMs > this.#own.maxLeaseMs || !this.#deps.liveness.isSurelyGone(node);
   }
 
   #differingPeers(): Peer[] {
-    for (const [process, { node }] of this.#met)
-      if (this.#deps.liveness.hasDeparted(node)) this.#met.delete(process);
-    return [...this.#met.values()];
+    this.recount();
+    for (const [process, { node }] of this.#differing)
+      if (!this.#met.has(node)) this.#differing.delete(process);
+    return [...this.#differing.values()];
   }
 }
 

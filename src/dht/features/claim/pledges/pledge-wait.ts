@@ -1,0 +1,103 @@
+// Decides when a claim asks for pledges and votes. That decides only how soon it wins: `rules.ts` keeps owners apart.
+//
+// A claimant that finds a silent owner first asks for the pledges. If it gets them, it votes at once. Otherwise the refusals
+// say when the owner's pledges end, and it votes then. It reserves nothing meanwhile, so it holds up no other claimant.
+//
+// A young node lets the other standbys go first. It may be the former owner in a crash loop, and each of its short turns would
+// cost another lease without an owner.
+
+import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
+import { randomFraction } from '../../../../base/runtime/random.js';
+import type { HostCopy } from '../../../entities/contacts/copy.js';
+import type { NodeDeps } from '../../../entities/deps.js';
+import { times } from '../../../times.js';
+import type { Pledge } from './pledge.js';
+
+export interface PledgeWaitDeps extends Pick<NodeDeps, 'options'> {
+  readonly roundTrip: { readonly pauseMs: number; fewMs(count: number): number };
+  readonly ledger: { readonly isYoung: boolean } | undefined;
+}
+
+/** What follows a won ballot. With `keepsVotes`, the claimant's reservations stay during the pause. */
+export type AfterBallot = 'given' | { readonly pauseMs: number; readonly keepsVotes: boolean };
+
+/** A won ballot waits this long for pledges. The rest of its reservations' time is for the announce. */
+const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
+/** Claimants spread their ballots over this many round trips, since they all learn the same time. */
+const SPREAD_ROUND_TRIPS = 8;
+/** The head start of the other standbys, in pauses. They may have to find the owner again, and to break a tie. */
+const HEAD_START_PAUSES = 3;
+
+export class PledgeWait {
+  readonly #deps: PledgeWaitDeps;
+  readonly #pledge: Pledge;
+  readonly #isStandby: boolean;
+  /** When to vote on the takeover from the owner with this stamp. */
+  #vote: { readonly stamp: number; at: number } | undefined;
+  #ownersLeaseEnd = Number.NEGATIVE_INFINITY;
+  #hasLookedAgain = false;
+  #wasFree = false;
+
+  /** @param isStandby Whether the claim has the option `wait`. */
+  constructor(deps: PledgeWaitDeps, pledge: Pledge, isStandby: boolean) {
+    this.#deps = deps;
+    this.#isStandby = isStandby;
+    this.#pledge = pledge;
+  }
+
+  /**
+   * Resolves to the time at which to vote on the name of a silent owner. `undefined` if the refusals may be those of a
+   * rival that is about to win, so that the claim must look for the owner once more.
+   */
+  async timeToVote(owner: HostCopy, silentSince: number, signal: Abortable): Promise<number | undefined> {
+    const { stamp, leaseMs = 0 } = owner;
+    if (this.#vote?.stamp === stamp) return this.#vote.at;
+    const refusalMs = await abortable(this.#pledge.refusalMsWithin(PLEDGES_WAIT_MS), signal);
+    const { options, roundTrip } = this.#deps;
+    const now = options.runtime.now();
+    this.#vote = { stamp, at: now };
+    this.#ownersLeaseEnd = silentSince + leaseMs + roundTrip.pauseMs;
+    // Pledges that outlast the owner's lease are a rival's, or the owner is running. A ballot shows which.
+    if (refusalMs === 0 || now + refusalMs > this.#ownersLeaseEnd) return now;
+    this.#pledge.stopAsking();
+    if (refusalMs > leaseMs - PLEDGES_WAIT_MS && !this.#hasLookedAgain) {
+      this.#hasLookedAgain = true;
+      this.#vote = undefined;
+      return undefined;
+    }
+    const spreadMs = roundTrip.fewMs(SPREAD_ROUND_TRIPS) * randomFraction(options.runtime);
+    this.#vote.at = now + refusalMs + spreadMs;
+    return this.#vote.at;
+  }
+
+  /** Whether pledges that are refused now cannot be those of the silent owner, unless it is running. */
+  get isOwnersLeaseOver(): boolean {
+    return this.#deps.options.runtime.now() > this.#ownersLeaseEnd;
+  }
+
+  /** Waits for the pledges after a won ballot. */
+  async afterBallot(signal: Abortable): Promise<AfterBallot> {
+    const pledge = this.#pledge;
+    const { options, roundTrip, ledger } = this.#deps;
+    const holdBackMs = this.#isStandby && ledger?.isYoung ? await this.#holdBackMs(signal) : 0;
+    if (holdBackMs > 0) return { pauseMs: holdBackMs, keepsVotes: false };
+    if (pledge.isGiven) return 'given';
+    if (await abortable(pledge.isGivenWithin(PLEDGES_WAIT_MS), signal)) return 'given';
+    // Another claimant may get pledges, so it must get the votes too.
+    if (pledge.book.isTurnedAway) return { pauseMs: times.reservedMs, keepsVotes: false };
+    // Two claimants may each have some of the pledges, so they must not ask again in step.
+    return { pauseMs: 0.2 * roundTrip.pauseMs * randomFraction(options.runtime), keepsVotes: true };
+  }
+
+  /** A young standby takes a name only if it is still free a while after it has first found it free. */
+  async #holdBackMs(signal: Abortable): Promise<number> {
+    const { pauseMs } = this.#deps.roundTrip;
+    const wasFree = this.#wasFree;
+    // The losers of the ballot need a moment to give their pledges back.
+    this.#wasFree = this.#pledge.isGiven || (await abortable(this.#pledge.isGivenWithin(pauseMs), signal));
+    if (this.#wasFree) return wasFree ? 0 : Math.min(HEAD_START_PAUSES * pauseMs, PLEDGES_WAIT_MS);
+    const { refusalMs } = this.#pledge;
+    // If too few nodes respond or are old enough, no other standby can win either.
+    return refusalMs === Infinity ? 0 : Math.min(refusalMs, times.reservedMs);
+  }
+}

@@ -1,0 +1,43 @@
+// How long a claimant pauses after a split vote, in which a rival has reserved the id. `ties.ts` says who must yield.
+//
+// A single refusal fails a ballot, so the first in rank wins only if all the others stay away for several of its ballots: one
+// makes the voters drop the others' reservations, and the next wins. Each rival that returns in that time starts it anew. So
+// a pause is measured in round trips, and is the longer the more rivals there may be.
+
+import { jittered } from '../../../base/runtime/random.js';
+import type { NodeDeps } from '../../entities/deps.js';
+import { times } from '../../times.js';
+
+export interface SplitBackoffDeps extends Pick<NodeDeps, 'options' | 'routing'> {
+  readonly roundTrip: { readonly ms: number | undefined; readonly pauseMs: number };
+}
+
+const MIN_BALLOT_MS = 2;
+const JITTER = 0.25;
+
+export class SplitBackoff {
+  splits = 0;
+  readonly #deps: SplitBackoffDeps;
+  #yields = 0;
+
+  constructor(deps: SplitBackoffDeps) {
+    this.#deps = deps;
+  }
+
+  /** @param tookMs The time of the ballot. That may be none at all, since the first refusal ends it. */
+  after(verdict: 'yield' | 'retry', tookMs: number): number {
+    const { options, routing, roundTrip } = this.#deps;
+    const ballotMs = Math.max(tookMs, roundTrip.ms ?? 0, MIN_BALLOT_MS);
+    // Any voter may be a rival, and each round of ballots leaves about half of them.
+    const rounds = Math.log2(Math.min(routing.size, options.k) + 1);
+    const ballots =
+      verdict === 'yield' ? 4 * Math.max(1, rounds) * 2 ** this.#yields++ : 2 ** (this.splits / 4);
+    this.splits++;
+    // One paused voter inflates the measured times, so there is also a fixed limit. A longer ballot cannot win anyway.
+    const maxMs = Math.min(
+      3 * Math.max(roundTrip.pauseMs, rounds * 2 * (roundTrip.ms ?? 0)),
+      times.reservedMs,
+    );
+    return jittered(options.runtime, Math.min(ballots * ballotMs, maxMs), JITTER);
+  }
+}
