@@ -65,7 +65,7 @@ import type { EarlierReads } from './earlier-reads.js';
 import { keyOfRead, type Read, type ReadOptions, readForRetry, readOf } from './reads.js';
 import { idMayExistError, Search, type SearchDeps, type SearchLimits } from './search.js';
 import { SingleFlight } from './single-flight.js';
-import { type SearchContext, verdictOf } from './verdict.js';
+import { isInDoubt, type SearchContext, verdictOf } from './verdict.js';
 
 /** `isIncomplete`: the search could not ask some nodes, which may have a better contact. */
 export type FoundCopy = Copy & { readonly isIncomplete?: true };
@@ -375,6 +375,7 @@ export class Finder {
     const findings = await search.collect();
     const context = this.#contextForVerdict(read, search);
     let verdict = verdictOf(findings, context);
+    if (read.isGuessEnough && isInDoubt(verdict) && findings.ending !== 'unanswered') return findings.value;
     if (verdict.type === 'askQuorum')
       verdict = verdictOf({ ...findings, hasQuorum: await search.askQuorum() }, context);
     if (verdict.type === 'found' && this.#needsFreshConfirmation(verdict.value, read, search))

@@ -18,6 +18,8 @@ export interface ReadOptions extends Omit<FindOptions, 'signal'> {
    * or if the host has never confirmed it. A claim needs this, because it must wait for any possible owner.
    */
   readonly includesAllSilent?: boolean;
+  /** If true, the find returns what it has, however few holders have responded. */
+  readonly isGuessEnough?: boolean;
   /** If set, each request also subscribes to the id's next change. The search continues until this returns true. */
   readonly onAnswer?: ((step: AnsweredStep) => boolean) | undefined;
 }
@@ -41,10 +43,12 @@ export const reads = {
    * holders are asked at once, and their waits overlap.
    */
   owner: { fresh: true, agree: 2, includesAllSilent: true },
+  /** The same where pledges decide. They stop a claim that has missed a running owner. */
+  likelyOwner: { fresh: true, agree: 2, includesAllSilent: true, isGuessEnough: true },
 } as const satisfies Record<string, ReadOptions>;
 
 /** A read with its defaults filled in. */
-export interface Read extends Pick<ReadOptions, 'onAnswer'> {
+export interface Read extends Pick<ReadOptions, 'onAnswer' | 'isGuessEnough'> {
   readonly freshness: Freshness;
   /** Whether to ask other nodes even if this one is a holder. */
   readonly fresh: boolean;
@@ -67,6 +71,7 @@ export function readOf(options: ReadOptions, freshness: Freshness): Read {
     paths = 1,
     onBehalf = true,
     includesAllSilent = false,
+    isGuessEnough = false,
     onAnswer,
   } = options;
   return {
@@ -76,6 +81,7 @@ export function readOf(options: ReadOptions, freshness: Freshness): Read {
     paths,
     onBehalf,
     includesAllSilent,
+    isGuessEnough,
     onAnswer,
     asksBeyondHolders: false,
   };
@@ -107,7 +113,8 @@ export function keyOfRead({
   paths,
   onBehalf,
   includesAllSilent,
+  isGuessEnough,
   onAnswer,
 }: Read): string {
-  return `${freshness.maxAgeMs} ${freshness.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${includesAllSilent} ${!onAnswer}`;
+  return `${freshness.maxAgeMs} ${freshness.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${includesAllSilent} ${isGuessEnough} ${!onAnswer}`;
 }

@@ -24,7 +24,7 @@ import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import { findClosestNodes } from '../../kademlia/lookup/converge.js';
 import { likelyHolders } from '../../kademlia/lookup/holders.js';
 import { RollCall } from '../../kademlia/quorum/roll-call.js';
-import { countVotes, type DeadOwner, type Tally, type VoteKind } from './rounds.js';
+import type { DeadOwner, Tally, VoteKind } from './rounds.js';
 import type { SharedLookups } from './shared-lookups.js';
 import { type Answer, isVote, type VoteRequests } from './vote-requests.js';
 
@@ -135,9 +135,9 @@ export class Ballot {
     const { self } = this.#deps;
     const responders = askedVoters.filter((voter) => this.rollCall.hasAnswered(voter));
     if (responders.length === 0) return 'undecided';
-    const voters = self.isClientOnly ? responders : [self.contact, ...responders];
-    const votes = voters.map((voter) => this.voteOf(voter));
-    return countVotes(votes, { isTakeOver: false, allClosestNodesVote: true }) as Count;
+    // Voters that abstain would not store the contact.
+    const abstentions = responders.filter((voter) => this.voteOf(voter) === 'abstains').length;
+    return abstentions < (responders.length + (self.isClientOnly ? 0 : 1)) / 2 ? 'granted' : 'abstained';
   }
 
   /** Whether so many have responded that the others get only one more request timeout. */

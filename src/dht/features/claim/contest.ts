@@ -72,6 +72,7 @@ export interface ContestDeps
     readonly pauseMs: number;
     fewMs(count: number): number;
   };
+  readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
   readonly extensions: Pick<Extensions, 'find' | 'reservedForAbsentHost'>;
   readonly registrar: { isClaimedByTwin(id: ContactId): Promise<boolean> };
   readonly confirmer: Pick<Confirmer, 'confirmedValueOf'>;
@@ -431,7 +432,8 @@ export class Contest {
     const { finder, contacts } = this.#deps;
     const { id } = this.#contact;
     const signal = this.#signal;
-    const foundCopy = await finder.findCopy(id, { ...reads.owner, signal });
+    const read = this.#deps.groupTerms?.doAllPledge ? reads.likelyOwner : reads.owner;
+    const foundCopy = await finder.findCopy(id, { ...read, signal });
     if (foundCopy === undefined || !this.#isOurRegistration(foundCopy)) return foundCopy;
     if (this.#shared.ownerships.has(id)) return foundCopy;
     // We found our own unclaimed registration. Finds prefer hosts that respond, so it may be hiding an
