@@ -1,18 +1,31 @@
 // A request of `fetch` names its actor, and so bypasses the application's `nameOf`, which may be all that keeps
 // strangers out. Such a request must therefore prove that it comes from the group. It does so with the key of the
 // receiving host: a random string in that host's contacts, which only nodes of the group can read.
+//
+// The key of a client-only host also has the id of its node. Its contacts name only its relays, which need that id.
 
 import { timingSafeEqual } from 'node:crypto';
 import type { Contact } from '../base/contracts/contact.js';
-import type { Runtime } from '../base/contracts/runtime.js';
+import { Refusal } from '../base/errors.js';
+
+import { bytesOfContactId, type ContactId, checkContactId } from '../base/id/contact-id.js';
 import { HOST_KEY } from '../base/local-view.js';
+import type { Disgover } from '../node/disgover.js';
 
 const KEY_BYTES = 12;
 /** Ends the key of a host that knows the header `disgover-name`. Earlier releases take it as a part of the key. */
 const CHECKS_NAMES = '.n';
 
-export function newHostKey(runtime: Runtime): string {
-  return Buffer.from(runtime.randomBytes(KEY_BYTES)).toString('base64url') + CHECKS_NAMES;
+export function newHostKey({ runtime, contact, id }: Pick<Disgover, 'runtime' | 'contact' | 'id'>): string {
+  const parts = [runtime.randomBytes(KEY_BYTES), ...(contact.transport ? [] : [bytesOfContactId(id)])];
+  return parts.map((bytes) => Buffer.from(bytes).toString('base64url')).join('.') + CHECKS_NAMES;
+}
+
+/** `undefined` unless the contact is of a client-only host, of a later release than 0.8.0. */
+export function clientOnlyNodeOf(contact: Contact): ContactId | undefined {
+  const [, node, last] = hostKeyOf(contact)?.split('.') ?? [];
+  const id = node && last ? checkContactId(Buffer.from(node, 'base64url')) : undefined;
+  return id instanceof Refusal ? undefined : id;
 }
 
 export function checksNames(host: Contact): boolean {

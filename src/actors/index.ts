@@ -46,7 +46,7 @@ export function actors<Actor, Data extends object = object>(
 ): Actors<Actor, Data> {
   if (typeof node?.claim !== 'function') throw badValue('actors: the first argument', 'a started node', node);
   const view = localViewOf(node);
-  const settings = settingsOf(options, newHostKey(node.runtime), view.maxLeaseMs);
+  const settings = settingsOf(options, newHostKey(node), view.maxLeaseMs);
   const inUse = prefixes.get(node) ?? new Set();
   checkPrefix(settings, inUse);
   checkUrl(settings, node);

@@ -14,6 +14,7 @@ import { picked } from '../base/runtime/random.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
 import type { Settings } from './options.js';
+import { pingHost } from './ping-host.js';
 import type { Reports } from './reports.js';
 
 /** No actor's name may begin with this. */
@@ -75,7 +76,7 @@ export class OtherHosts {
     const { hosts, firstAnswer } = isCurrent ? last : this.#askAll();
     await firstAnswer;
     for (const host of picked(runtime, [...hosts], hosts.size)) {
-      if (await this.#node.ping(host).catch(() => undefined)) return host;
+      if (await pingHost(this.#node, host).catch(() => undefined)) return host;
       hosts.delete(host);
     }
     if (firstAnswer === undefined) return this.pick(surveysLeft);

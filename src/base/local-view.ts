@@ -38,7 +38,12 @@ export interface LocalView {
    * prefix and their node's id. Their contacts lead through that relay. Rejects if it does not respond.
    */
   hostsRelayedBy(relay: Contact, prefix: string): Promise<readonly Contact[]>;
-  /** Sends a PING for `id` to the contact's host, even over a connection that the host has dialled, or through its relays. Ignores the result. */
+  /**
+   * Asks the client-only node `host` for its own contact of an id, through the relays that `target` lists.
+   * Rejects if the host does not respond, even if its relays do.
+   */
+  askRelayedHost(target: Contact, host: ContactId): Promise<Contact | undefined>;
+  /** Sends a PING for `id` to the contact's host, even over a connection that the host has dialled. Ignores the result. */
   pingHostOf(contact: Contact, id: ContactId): void;
   /** Each is called when a peer sends a PING for its id, which the node does not host. */
   readonly pingListeners: { set(id: ContactId, listener: () => void): void; delete(id: ContactId): void };

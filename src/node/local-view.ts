@@ -1,9 +1,9 @@
 // The `LocalView` of a node.
 
-import { bytesOfContactId, type ContactId, idOf } from '../base/id/contact-id.js';
+import { DisgoverError } from '../base/errors.js';
+import { bytesOfContactId, idOf } from '../base/id/contact-id.js';
 import { keyOf, keyOfId } from '../base/id/key.js';
 import type { LocalView } from '../base/local-view.js';
-import { isRelayedOnly } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import { isHostCopy } from '../dht/entities/contacts/copy.js';
 import { askRelays } from '../dht/entities/relay/ask-host.js';
@@ -48,9 +48,12 @@ export function localViewOfEngine(engine: Engine): LocalView {
           : await engine.client.askForOffers(relay, prefix);
       return ids.map((id) => ({ id, transport: relayAddresses([relay]) }));
     },
+    async askRelayedHost(target, host) {
+      const answer = await askRelays(EncodedContact.from(target), engine, {}, { host, isOutranked: false });
+      if (answer.confirmation === undefined) throw new DisgoverError('TIMEOUT', 'no relay reaches the host');
+      return answer.contact?.contact;
+    },
     pingHostOf({ id: hosted, transport = [] }, id) {
-      const target = EncodedContact.from({ id: hosted, transport });
-      if (isRelayedOnly(target)) return void pingRelayedHost(engine, target, id).catch(() => {});
       const copy = contacts.bestKnownCopy(hosted);
       const host = copy && isHostCopy(copy) ? copy.host : undefined;
       const node = EncodedContact.from({ id: host ?? hosted, transport });
@@ -69,12 +72,4 @@ export function localViewOfEngine(engine: Engine): LocalView {
       return options.transports.some(({ hasCrashed }) => hasCrashed);
     },
   };
-}
-
-/** A relay has no route for an id that nobody has registered. So the PING names the host, which a first answer reveals. */
-async function pingRelayedHost(engine: Engine, hosted: EncodedContact, id: ContactId): Promise<void> {
-  const { confirmation } = await askRelays(hosted, engine, {}, { isOutranked: false });
-  if (confirmation?.host === undefined) return;
-  const target = EncodedContact.from({ id, transport: hosted.addresses });
-  await askRelays(target, engine, {}, { host: confirmation.host, isOutranked: false });
 }

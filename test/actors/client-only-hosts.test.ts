@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { type ActorsOptions, actors } from '../../src/actors/index.js';
+import { pingHost } from '../../src/actors/ping-host.js';
 import { Reachability } from '../../src/actors/reachability/reachability.js';
 import { limits } from '../../src/base/limits.js';
 import type { Contact } from '../../src/index.js';
@@ -94,6 +95,22 @@ describe('a client-only host of actors', () => {
   );
 
   it(
+    'denies an actor only if it has stopped it, and not while it is paused',
+    behindRelays(async (start, group) => {
+      const [owner] = [await start('owner'), await start('caller')];
+      const caller = group.get('caller');
+      await owner.locate('a');
+      const contact = (await caller.find({ name: 'room/a' })) as Contact;
+      expect(await pingHost(caller, contact)).to.deep.equal(contact);
+      owner.stop('a');
+      await group.runtime.sleep(1_000);
+      expect(await pingHost(caller, contact)).to.equal(undefined);
+      group.pause('owner');
+      await expectCode(pingHost(caller, contact), 'ERR_TIMEOUT');
+    }),
+  );
+
+  it(
     'confirms more actors than a relay has routes for @slow',
     behindRelays(async (start, group) => {
       const [owner, gateway] = [await start('owner'), await start('gateway', { maxActors: 0 })];
@@ -102,6 +119,8 @@ describe('a client-only host of actors', () => {
       for (const name of names) await owner.locate(name);
       await group.runtime.sleep(1_000);
       for (const name of names.slice(-20)) expect(await ownerAt(gateway, name)).to.equal('owner');
+      const last = (await group.get('gateway').find({ name: `room/${names.at(-1)}` })) as Contact;
+      expect(await group.get('gateway').ping(last)).to.deep.equal(last);
     }),
   );
 });

@@ -15,6 +15,7 @@ import type { Activations } from '../activations.js';
 import { hostKeyOf } from '../host-key.js';
 import type { Locator } from '../locator.js';
 import type { Settings } from '../options.js';
+import { pingHost } from '../ping-host.js';
 import { isGatewayError } from '../reachability/complaints.js';
 import type { Reachability } from '../reachability/reachability.js';
 import type { Reports } from '../reports.js';
@@ -234,8 +235,7 @@ export class Delivery {
   /** `owner` may be a host's offer, or this node's own contact, so the PING names the actor itself. */
   async #hasName({ name, owner }: Target): Promise<boolean> {
     const { node, settings } = this.#deps;
-    const id = idOf(settings.prefix + name);
-    const held = await node.ping(owner.id === id ? owner : { id, transport: owner.transport ?? [] });
+    const held = await pingHost(node, owner, idOf(settings.prefix + name));
     return held !== undefined && isSameProcess(held, owner);
   }
 

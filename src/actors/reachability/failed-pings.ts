@@ -6,7 +6,7 @@
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
-import { hostKeyOf } from '../host-key.js';
+import { clientOnlyNodeOf, hostKeyOf } from '../host-key.js';
 
 export interface FailedPingsDeps {
   readonly runtime: Pick<Runtime, 'now'>;
@@ -40,6 +40,8 @@ export class FailedPings {
   }
 
   onFailure(owner: Contact): void {
+    // Such a node has no port that a firewall could block.
+    if (clientOnlyNodeOf(owner) !== undefined) return;
     const { runtime, leaseMs, tell } = this.#deps;
     const key = hostKeyOf(owner);
     const streak = this.#streaks.get(key) ?? { since: runtime.now(), count: 0 };

@@ -8,9 +8,10 @@ import { type ContactId, idOf } from '../../base/id/contact-id.js';
 import type { LocalView } from '../../base/local-view.js';
 import type { Disgover } from '../../node/disgover.js';
 import type { Activations } from '../activations.js';
-import { hostKeyOf } from '../host-key.js';
+import { clientOnlyNodeOf, hostKeyOf } from '../host-key.js';
 import type { Settings } from '../options.js';
 import { HOST_PREFIX, type OtherHosts } from '../other-hosts.js';
+import { pingHost } from '../ping-host.js';
 import type { Reports } from '../reports.js';
 import { COMPLAINTS, type Complaint } from './complaints.js';
 import { FailedPings } from './failed-pings.js';
@@ -88,8 +89,9 @@ export class Reachability {
 
   /** A complaint is a PING for a reserved name, which an earlier release simply does not have. */
   complain(owner: Contact, complaint: Complaint): void {
-    const { view, settings } = this.#deps;
+    const { node, view, settings } = this.#deps;
     if (hostKeyOf(owner) === settings.key) this.#onComplaint(complaint);
+    else if (clientOnlyNodeOf(owner)) pingHost(node, owner, this.#idOf(complaint)).catch(() => {});
     else view.pingHostOf(owner, this.#idOf(complaint));
   }
 
