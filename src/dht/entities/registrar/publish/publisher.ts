@@ -114,11 +114,11 @@ export class Publisher {
 
   /** Whether `count` ids should be sent together in a sweep (see `sweep.ts`) rather than one by one. */
   isWorthSweeping(count: number): boolean {
-    const { options, self, routing, contacts } = this.#deps;
+    const { options, self, routing, contacts, admission } = this.#deps;
     if (count <= limits.announcesAtOnce) return false;
-    // A client-only node must check its relays before it announces each contact, so it announces them one by one.
+    // A client-only node needs a new version for each announce of a signed contact, so it announces those one by one.
     // Once it has no registrations, only withdrawals are left to send, and those can go in bulk.
-    if (self.isClientOnly && contacts.registrations.size > 0) return false;
+    if (self.isClientOnly && admission !== undefined && contacts.registrations.size > 0) return false;
     // Sending in bulk supports only one set of holders per id.
     if (this.#hasHoldersPerTransport()) return false;
     return count * options.replicas >= MIN_IDS_PER_HOLDER * routing.networkSize;
@@ -231,7 +231,8 @@ export class Publisher {
    * `onSwept`. @throws the signal's reason.
    */
   async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
-    const { contacts } = this.#deps;
+    const { contacts, self } = this.#deps;
+    if (self.isClientOnly) await this.#relays.ensureRelays();
     const answers = new Answers(this.#sendDeps);
     // Refused contacts are sent again singly, because only a single send looks up the conflict behind a refusal.
     // At most one entry per id of a batch.
@@ -240,7 +241,7 @@ export class Publisher {
       queryField: 'announced',
       isUrgent: ids.some((id) => contacts.registrations.lifetimeMs(id) <= SHORT_LIFETIME_MS),
       ids,
-      contactOf: (id) => contacts.registrations.get(id),
+      contactOf: (id) => (self.isClientOnly ? this.#withCurrentRelays(id) : contacts.registrations.get(id)),
       onAnswer: (response, holder, sentContacts) => answers.handleBatch(response, holder, sentContacts),
       onRefused: (ourContact) => refusedContacts.push(ourContact),
       onMissed: (holder, missedContacts) => {
@@ -252,14 +253,43 @@ export class Publisher {
           .filter((id) => this.#writes.lacksHolder(id))
           .flatMap((id) => contacts.registrations.get(id) ?? []);
         await Promise.all([
-          this.#announceEach([...refusedContacts.splice(0), ...unheld], signal),
+          this.#announceEach(
+            [...refusedContacts.splice(0), ...unheld, ...this.#outbidOldAddresses(sweptIds)],
+            signal,
+          ),
           this.#redelivery.flush(),
+          ...this.#announceToRelays(sweptIds, signal),
         ]);
         await Promise.all([this.#findConflictsViaBridges(sweptIds), this.#batchBudget.next()]);
         onSwept(sweptIds, ackLevel);
       },
     };
     await new Sweep(task, this.#sendDeps, signal).run();
+  }
+
+  /** Returns one promise for each frame. In a small group, the relays have got the contacts as holders. */
+  #announceToRelays(ids: readonly ContactId[], signal: Abortable): Promise<void>[] {
+    const { self, contacts, routing, options } = this.#deps;
+    if (this.#relays.size === 0 || routing.size < options.replicas) return [];
+    const frames = framesOf(ids.flatMap((id) => contacts.registrations.get(id) ?? []));
+    return Array.from(frames, (announced) =>
+      this.#sendToRelays({ target: { key: self.contact.key }, announced }, signal),
+    );
+  }
+
+  #withCurrentRelays(id: ContactId): EncodedContact | undefined {
+    const ourContact = this.#deps.contacts.registrations.get(id);
+    return ourContact && this.#relayed.isOutdated(id)
+      ? this.#relayed.updateAddresses(ourContact)
+      : ourContact;
+  }
+
+  /** Returns new versions of the contacts whose old relay addresses a holder of an early release prefers. */
+  #outbidOldAddresses(ids: readonly ContactId[]): EncodedContact[] {
+    const { self, contacts } = this.#deps;
+    const beaten = self.isClientOnly ? ids.filter((id) => this.#relayed.isBeatenByOldAddresses(id)) : [];
+    for (const id of beaten) this.#raiseVersion(id);
+    return beaten.flatMap((id) => contacts.registrations.get(id) ?? []);
   }
 
   /** Withdraws the ids from their holders and our relays, in one sweep. @throws the signal's reason. */
@@ -408,7 +438,7 @@ export class Publisher {
 
   /** Brings a client-only node's contact up to date if needed, for example after its relays have changed. */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
-    const { contacts, reports, admission } = this.#deps;
+    const { contacts, admission } = this.#deps;
     await this.#relays.ensureRelays();
     const ourContact = contacts.registrations.get(id);
     if (ourContact === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
@@ -418,10 +448,14 @@ export class Publisher {
     const needsVersion = mayBeSigned
       ? this.#relayed.isOutdated(id)
       : this.#relayed.isBeatenByOldAddresses(id);
+    if (needsVersion && !signal.aborted) this.#raiseVersion(id);
+  }
+
+  #raiseVersion(id: ContactId): void {
     try {
-      if (needsVersion && !signal.aborted) this.#relayed.raiseVersion(id);
+      this.#relayed.raiseVersion(id);
     } catch (error) {
-      reports.fault(error); // the old version is announced instead
+      this.#deps.reports.fault(error); // the old version is announced instead
     }
   }
 
