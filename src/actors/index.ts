@@ -163,6 +163,9 @@ function checkUrl({ url }: Settings, node: Disgover): void {
   } catch (cause) {
     // The node may share the server of the actors.
     if ((cause as DisgoverError).code === 'ERR_SELF_CONNECT') return;
+    // A client-only node learns its own network from the first seed that responds.
+    const knowsNoNetwork = node.contact.transport === undefined && node.routing.contacts().length === 0;
+    if (knowsNoNetwork && (cause as DisgoverError).code === 'ERR_DIAL_DENIED') return;
     const advice =
       isIP(origin.host) === 0
         ? '; use an IP address such as 127.0.0.1, or start all nodes with dial: { names: true }'

@@ -1,7 +1,7 @@
 // The `LocalView` of a node.
 
 import { DisgoverError } from '../base/errors.js';
-import { bytesOfContactId, idOf } from '../base/id/contact-id.js';
+import { bytesOfContactId, type ContactId, idOf } from '../base/id/contact-id.js';
 import { keyOf, keyOfId } from '../base/id/key.js';
 import type { LocalView } from '../base/local-view.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
@@ -48,8 +48,9 @@ export function localViewOfEngine(engine: Engine): LocalView {
           : await engine.client.askForOffers(relay, prefix);
       return ids.map((id) => ({ id, transport: relayAddresses([relay]) }));
     },
-    async askRelayedHost(target, host) {
-      const answer = await askRelays(EncodedContact.from(target), engine, {}, { host, isOutranked: false });
+    async askRelayedHost(contact, host) {
+      const target = withoutSilentRelays(EncodedContact.from(contact), engine);
+      const answer = await askRelays(target, engine, {}, { host, isOutranked: false });
       if (answer.confirmation === undefined) throw new DisgoverError('TIMEOUT', 'no relay reaches the host');
       return answer.contact?.contact;
     },
@@ -72,4 +73,12 @@ export function localViewOfEngine(engine: Engine): LocalView {
       return options.transports.some(({ hasCrashed }) => hasCrashed);
     },
   };
+}
+
+/** Callers keep a contact for long after its host has replaced a vanished relay. Each PING would wait for that relay. */
+function withoutSilentRelays(contact: EncodedContact, { liveness }: Engine): EncodedContact {
+  const { id, addresses } = contact;
+  const transport = addresses.filter(({ via }) => !liveness.isSilent({ id: via as ContactId }));
+  const areSomeSilent = transport.length > 0 && transport.length < addresses.length;
+  return areSomeSilent ? EncodedContact.from({ id, transport }) : contact;
 }

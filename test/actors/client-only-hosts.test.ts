@@ -3,7 +3,9 @@ import { type ActorsOptions, actors } from '../../src/actors/index.js';
 import { pingHost } from '../../src/actors/ping-host.js';
 import { Reachability } from '../../src/actors/reachability/reachability.js';
 import { limits } from '../../src/base/limits.js';
-import type { Contact } from '../../src/index.js';
+import { Kind } from '../../src/base/wire/layout.js';
+import { type Contact, Disgover, type TransportInfo } from '../../src/index.js';
+import { tcp } from '../../transports/tcp/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 import { type Host, ownerAt } from './with-hosts.js';
@@ -13,18 +15,20 @@ const LEASE_MS = 5_000;
 
 type Start = (host: string, options?: Partial<ActorsOptions<string>>) => Promise<Host>;
 
-const behindRelays = (scenario: (start: Start, group: SimulatedGroup) => Promise<void>) => () =>
-  new SimulatedGroup(1, { quorum: 2, maxLeaseMs: LEASE_MS }).run(async (group) => {
-    await group.startMany(LISTENING.length);
-    await group.runtime.sleep(3 * LEASE_MS);
-    const start: Start = async (host, options) => {
-      const node = group.byName.get(host) ?? (await group.start(host, LISTENING, { listen: false }));
-      const rooms = actors(node, { prefix: 'room/', data: { host }, activate: () => host, ...options });
-      await group.runtime.sleep(100);
-      return rooms;
-    };
-    await scenario(start, group);
-  });
+const behindRelays =
+  (scenario: (start: Start, group: SimulatedGroup) => Promise<void>, more = {}) =>
+  () =>
+    new SimulatedGroup(1, { quorum: 2, maxLeaseMs: LEASE_MS, ...more }).run(async (group) => {
+      await group.startMany(LISTENING.length);
+      await group.runtime.sleep(3 * LEASE_MS);
+      const start: Start = async (host, options) => {
+        const node = group.byName.get(host) ?? (await group.start(host, LISTENING, { listen: false }));
+        const rooms = actors(node, { prefix: 'room/', data: { host }, activate: () => host, ...options });
+        await group.runtime.sleep(100);
+        return rooms;
+      };
+      await scenario(start, group);
+    });
 
 const hostOf = ({ data }: Contact) => (data as { host: string }).host;
 
@@ -109,6 +113,58 @@ describe('a client-only host of actors', () => {
       await expectCode(pingHost(caller, contact), 'ERR_TIMEOUT');
     }),
   );
+
+  it(
+    'is reached without a wait for a relay that has vanished',
+    behindRelays(async (start, group) => {
+      const [owner, caller] = [await start('owner'), await start('caller')];
+      await Promise.all([owner.locate('a'), caller.locate('own')]);
+      const contact = (await group.get('caller').find({ name: 'room/a' })) as Contact;
+      const [{ via: first }] = contact.transport as [TransportInfo];
+      group.kill(group.all.find(({ id }) => id === first) as Disgover, { silent: true });
+      await group.runtime.sleep(LEASE_MS);
+      expect(await group.msOf(pingHost(group.get('caller'), contact))).to.be.below(100);
+    }),
+  );
+
+  for (const replicas of [20, 3])
+    it(
+      `moves many actors to another relay in a few requests, with ${replicas} replicas`,
+      behindRelays(
+        async (start, group) => {
+          for (let i = 3; i < 6; i++) await group.start(`node-${i}`, LISTENING);
+          await group.runtime.sleep(3 * LEASE_MS);
+          const owner = await start('owner');
+          const caller = await group.start('caller', LISTENING, { listen: false });
+          const names = Array.from({ length: 100 }, (_, i) => `a${i}`);
+          for (const name of names) await owner.locate(name);
+          const find = async (name: string) =>
+            (await caller.find({ name: `room/${name}` }, { fresh: true })) as Contact;
+          const relaysOf = ({ transport }: Contact) => (transport as TransportInfo[]).map(({ via }) => via);
+          const old = relaysOf(await find('a0'));
+          const sent = () => group.network.trafficOf('owner').byKind[Kind.findNode] as number;
+          const before = sent();
+          await group.take(group.all.find(({ id }) => id === old[0]) as Disgover).close();
+          expect(sent() - before).to.be.below(names.length);
+          for (const contact of await Promise.all(names.map(find))) {
+            expect(relaysOf(contact)).not.to.include(old[0]);
+            const transport = (contact.transport as TransportInfo[]).filter(({ via }) => !old.includes(via));
+            expect(await caller.ping({ id: contact.id, transport })).to.deep.equal(contact);
+          }
+        },
+        { replicas },
+      ),
+    );
+
+  it('accepts its url before any seed has told it its network', async () => {
+    const node = await Disgover.start({ transport: tcp({ listen: false }) });
+    try {
+      const options = { prefix: 'room/', url: 'http://127.0.0.1:8080', activate: () => 0 };
+      expect(() => actors(node, options)).not.to.throw();
+    } finally {
+      await node.close({ timeoutMs: 0 });
+    }
+  });
 
   it(
     'confirms more actors than a relay has routes for @slow',

@@ -212,7 +212,7 @@ export class Liveness {
     if (record.state === 'gone') record.state = 'responsive';
   }
 
-  isSilent(node: EncodedContact): boolean {
+  isSilent(node: Pick<EncodedContact, 'id'>): boolean {
     return this.#silenceOf(node) !== undefined;
   }
 
@@ -283,7 +283,7 @@ export class Liveness {
     return this.records.all().flatMap(({ loss }) => (loss && loss.at >= time ? loss.contact : []));
   }
 
-  #silenceOf(node: EncodedContact): Silence | undefined {
+  #silenceOf(node: Pick<EncodedContact, 'id'>): Silence | undefined {
     const state = this.records.get(node)?.state;
     return isSilent(state) ? state : undefined;
   }
