@@ -1,5 +1,6 @@
 // The proved level of claims: what it costs, and how it gets through deploys.
 
+import { actors, Disgover, Identity, memory } from '../../test/support/built/disgover.js';
 import { gate } from '../../test/support/runs/figures.js';
 import { choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
 import { record } from '../../test/support/runs/results.js';
@@ -7,12 +8,14 @@ import { UsageError } from '../../test/support/runs/usage-error.js';
 import { releasedBuild } from '../owners/simulated.js';
 import { claimCost, idleCost } from './costs.js';
 import { largeOwner, rollingDeploy } from './deploys.js';
+import { scaling } from './scaling.js';
 import { upgradeAndBack } from './upgrade.js';
 
-const PARTS = ['claim', 'idle', 'large', 'deploy', 'upgrade'] as const;
+const PARTS = ['claim', 'idle', 'large', 'deploy', 'scale', 'upgrade'] as const;
+const SCALE = { hosts: { fewest: 3, usual: 30, most: 100 }, names: 2_000, callsPerSecond: 50 };
 
 export const flags = {
-  parts: choices(PARTS, '`upgrade` needs --released', ['claim', 'idle', 'large', 'deploy'] as const),
+  parts: choices(PARTS, '`upgrade` needs --released', ['claim', 'idle', 'large', 'deploy', 'scale'] as const),
   rounds: integer(1, 1_000, 'of each side, in `claim` and `idle`', 31),
   owners: integer(3, 79, 'in `idle`', 61),
   names: integer(1, 125_000, 'of the owner, in `large`', 100_000),
@@ -32,6 +35,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
     idle: () => idleCost(given.owners, given.rounds, given.seed),
     large: () => largeOwner(given.names, given.seed),
     deploy: () => rollingDeploy(seeds),
+    scale: () => scaling({ Disgover, memory, actors, Identity }, SCALE, given.seed),
     upgrade: async () => upgradeAndBack(await releasedBuild(given.released as string), seeds),
   };
   const results: Record<string, unknown> = {};

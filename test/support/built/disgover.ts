@@ -3,7 +3,8 @@
 
 const load = (subPath: string): Promise<unknown> => import(`disgover${subPath}`);
 
-export const { Disgover } = (await load('')) as typeof import('../../../src/index.js');
+export const { Disgover, Identity } = (await load('')) as typeof import('../../../src/index.js');
+export const { actors } = (await load('/actors')) as typeof import('../../../src/actors/index.js');
 export const { joinCluster } = (await load('/cluster')) as typeof import('../../../src/cluster/index.js');
 export const { startAgent } = (await load('/agent')) as typeof import('../../../src/agent/index.js');
 export const { AgentClient } = (await load('/client')) as typeof import('../../../src/client/index.js');
