@@ -54,9 +54,9 @@ async function blockOne(hosts: Hosts, round: number, block: CutOptions, seed: nu
   const saved = [...moved.values()].filter(({ items }) => items.includes(`left ${host}`));
   const ready = await hosts.admin(host, '/ready');
   const metrics = await hosts.admin(host, '/metrics');
-  console.log(`${host}: ${ready?.text}`);
+  console.log(`${host}: ${ready.text}`);
   const saysWhy =
-    ready?.ok === false && ready.text.includes('"unreachable"') && metrics?.text.includes('"urlUnreachable"');
+    !ready.ok && ready.text.includes('"unreachable"') && metrics.text.includes('"urlUnreachable"');
   const areOthersReady = await Promise.all(others.map((other) => hosts.isReady(other)));
 
   unblock();

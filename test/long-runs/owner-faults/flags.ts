@@ -1,13 +1,13 @@
 import { choices, file, flag, type Given, integer, seed } from '../../support/runs/flags.js';
 
 export const flags = {
-  parts: choices(['owners', 'postgres', 'redis', 'blocked', 'locked'] as const, 'what to run', [
+  parts: choices(['owners', 'postgres', 'redis', 'blocked', 'locked', 'scaling'] as const, 'what to run', [
     'owners',
   ] as const),
   seconds: integer(
     10,
     3_600,
-    'how long the faults go on: by default 600 for owners, 100 for a database, and 60 for locked',
+    'how long the faults go on: by default 600 for owners, 300 for scaling, 100 for a database, and 60 for locked',
   ),
   quorum: integer(1, 5, 'of the five hosts; 3 is the least that is safe', 3),
   unproved: flag('runs without maxLeaseMs, to show that the faults can cause two owners'),

@@ -1,7 +1,7 @@
-// Five processes of the production example, each at its own address behind a firewall.
+// Processes of the production example, each at its own address behind a firewall.
 
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Child, CROWDED } from '../../support/processes/child.js';
@@ -11,33 +11,39 @@ import { machineNow } from './journal.js';
 import type { Calls } from './program.js';
 
 export const ADDRESSES = loopbackHosts(5);
+export const GROUP = 'shop';
 const PROGRAM = new URL('./program.ts', import.meta.url);
 const REQUEST_MS = 10_000;
 const WAIT_MS = 90_000;
 const POLL_MS = 200;
 
+export const seedOf = (host: string) => `tcp://${host}:6742`;
 export const count = (name: string, value: number) => ({ name, value, unit: '' });
 
 export class Hosts {
-  readonly group = new ProcessGroup({ hosts: ADDRESSES, hasOwnSources: true });
+  readonly group: ProcessGroup;
+  readonly secretFile: string;
   readonly #children = new Map<string, Child<Calls>>();
   readonly #folder: string;
   readonly #env: Readonly<Record<string, string>>;
   readonly #example: string;
+  /** The addresses that new processes get as their seeds. */
+  seeds: readonly string[] = ADDRESSES;
   starts = 0;
 
-  /** `folder` gets the secret and the journals. */
+  /** `folder` gets the secret, the logs and the journals. `addresses`: all that the run uses. */
   constructor(
     folder: string,
     env: Readonly<Record<string, string>>,
     example = join(root, 'examples/production'),
+    addresses: readonly string[] = ADDRESSES,
   ) {
-    const SECRET_FILE = join(folder, 'secret');
-    writeFileSync(SECRET_FILE, randomBytes(32).toString('base64'), { mode: 0o600 });
-    const SEEDS = ADDRESSES.map((host) => `tcp://${host}:6742`).join();
+    this.group = new ProcessGroup({ hosts: addresses, hasOwnSources: true });
+    this.secretFile = join(folder, 'secret');
+    writeFileSync(this.secretFile, randomBytes(32).toString('base64'), { mode: 0o600 });
     this.#folder = folder;
     this.#example = example;
-    this.#env = { GROUP: 'shop', SECRET_FILE, SEEDS, DATABASE_URL: '', ...env };
+    this.#env = { GROUP, SECRET_FILE: this.secretFile, DATABASE_URL: '', ...env };
   }
 
   /** @throws Error if the process has exited by itself. */
@@ -52,10 +58,12 @@ export class Hosts {
    * listen well within a lease of the kill.
    */
   async replace(hosts: readonly string[], afterKill: () => unknown = () => {}): Promise<void> {
-    const next = hosts.map((host) => ({
-      host,
-      child: this.group.start<Calls>(PROGRAM, { host, nodeFlags: CROWDED }),
-    }));
+    const next = hosts.map((host) => {
+      const stdout = openSync(join(this.#folder, `${host}.log`), 'a');
+      const child = this.group.start<Calls>(PROGRAM, { host, nodeFlags: CROWDED, stdout });
+      closeSync(stdout);
+      return { host, child };
+    });
     await Promise.all(next.map(({ child }) => child.call('load', this.#example)));
     const killed = hosts.map((host) => this.#children.has(host) && this.group.kill(this.at(host)));
     await Promise.all([...killed, afterKill()]);
@@ -64,7 +72,7 @@ export class Hosts {
       await child.call('start', {
         example: this.#example,
         journal: join(this.#folder, `${host}-${child.pid}.journal`),
-        env: { ...this.#env, HOST_IP: host },
+        env: { ...this.#env, HOST_IP: host, SEEDS: this.seeds.map(seedOf).join() },
         waitsAfterPause: ++this.starts % 2 === 0,
       });
     }
@@ -82,18 +90,24 @@ export class Hosts {
   }
 
   async isReady(host: string): Promise<boolean> {
-    return (await this.admin(host, '/ready'))?.ok === true;
+    return (await this.admin(host, '/ready')).ok;
   }
 
-  async untilReady(): Promise<void> {
-    for (const host of ADDRESSES)
+  async untilReady(hosts: readonly string[] = ADDRESSES): Promise<void> {
+    for (const host of hosts)
       await eventually(`${host} to be ready`, () => this.at(host) && this.isReady(host));
   }
 
   /** Resolves to nothing if the request fails. */
-  async visit<Reply>(host: string, room: string, method = 'GET'): Promise<Reply | undefined> {
-    const response = await request(`http://${host}:8080/rooms/${room}`, method);
-    return response?.ok ? JSON.parse(response.text) : undefined;
+  async visit<Reply>(
+    host: string,
+    room: string,
+    method = 'GET',
+    onFailure = (_why: string) => {},
+  ): Promise<Reply | undefined> {
+    const { ok, status, text } = await request(`http://${host}:8080/rooms/${room}`, method);
+    if (!ok) onFailure(`${method} ${room} at ${host}: ${status ?? 'no response'} ${text.trim()}`);
+    return ok ? JSON.parse(text) : undefined;
   }
 }
 
@@ -109,11 +123,15 @@ export async function eventually<Result>(
   throw new Error(`waited ${WAIT_MS / 1_000} s for ${what}`);
 }
 
-async function request(url: string, method: string): Promise<{ ok: boolean; text: string } | undefined> {
+/** Never rejects. Without a response, `text` is the error. */
+export async function request(
+  url: string,
+  method = 'GET',
+): Promise<{ ok: boolean; status?: number; text: string }> {
   try {
     const response = await fetch(url, { method, signal: AbortSignal.timeout(REQUEST_MS) });
-    return { ok: response.ok, text: await response.text() };
-  } catch {
-    return undefined;
+    return { ok: response.ok, status: response.status, text: await response.text() };
+  } catch (error) {
+    return { ok: false, text: String((error as Error).cause ?? error) };
   }
 }

@@ -1,5 +1,6 @@
 // Replaces the example's app.ts. A room is a saved list: `/rooms/NAME` reads it, and `/rooms/NAME/ITEM` adds to it.
 
+import { once } from 'node:events';
 import type { Host } from '../../../examples/production/host.js';
 import { loadState, type Store } from '../../../examples/production/state.js';
 
@@ -16,7 +17,7 @@ const withoutFencing = (store: Store): Store => ({
   write: (key, _token, next) => store.write(key, '', { ...next, token: '' }),
 });
 
-export async function startApp({ server, store: fenced, addActors }: Host): Promise<void> {
+export async function startApp({ server, store: fenced, logger, addActors, addJob }: Host): Promise<void> {
   const { HOST_IP: host, UNFENCED } = process.env;
   const store = UNFENCED ? withoutFencing(fenced) : fenced;
   const rooms = addActors({
@@ -30,7 +31,13 @@ export async function startApp({ server, store: fenced, addActors }: Host): Prom
     const item = request.url?.split('/')[3];
     (item ? room.change((items) => [...items, item]) : room.read()).then(
       (items) => response.end(JSON.stringify({ host, items })),
-      () => response.writeHead(500).end(),
+      (err) => {
+        logger.error({ err }, 'request failed');
+        response.writeHead(500).end();
+      },
     );
+  });
+  addJob('idle', async ({ signal }) => {
+    if (!signal.aborted) await once(signal, 'abort');
   });
 }

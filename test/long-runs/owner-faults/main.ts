@@ -1,4 +1,4 @@
-// Five real hosts of the production example under faults. Each part has its own hosts.
+// Real hosts of the production example under faults. Each part has its own hosts.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,6 +10,7 @@ import { blocked } from './blocked.js';
 import type { Parameters } from './flags.js';
 import { locked } from './locked.js';
 import { owners } from './owners.js';
+import { scaling } from './scaling.js';
 import { writes } from './writes.js';
 
 export { flags } from './flags.js';
@@ -20,6 +21,7 @@ const parts = {
   redis: writes.bind(null, 'ioredis'),
   blocked,
   locked,
+  scaling,
 };
 
 export async function run(given: Parameters): Promise<void> {
@@ -28,9 +30,10 @@ export async function run(given: Parameters): Promise<void> {
   const details = {};
   for (const part of given.parts) {
     const folder = mkdtempSync(join(tmpdir(), `disgover-${part}-`));
-    console.log(`if the run fails, its journals stay in ${folder}`);
+    console.log(`if the run fails, its logs and journals stay in ${folder}`);
     const { figures, ...more } = await parts[part](given, folder);
-    results.push(...gate(`production / ${part}, quorum ${given.quorum}, seed ${given.seed}`, figures));
+    const quorum = part === 'scaling' ? '' : `, quorum ${given.quorum}`;
+    results.push(...gate(`production / ${part}${quorum}, seed ${given.seed}`, figures));
     Object.assign(details, more);
     if (!process.exitCode) rmSync(folder, { recursive: true });
   }

@@ -8,8 +8,8 @@ import type { HeldBytes } from '../../support/delaying-proxy.js';
 import type { Parameters } from './flags.js';
 import { ADDRESSES, count, eventually, type Hosts } from './hosts.js';
 import { machineNow } from './journal.js';
-import type { Reply } from './list-app.js';
 import { withListSite } from './list-site.js';
+import { ListWriter } from './list-writer.js';
 
 const BUSY_ROOMS = Array.from({ length: 16 }, (_, i) => `busy-${i}`);
 const WRITE_MS = 25;
@@ -32,33 +32,28 @@ const faults: Readonly<Record<string, Fault>> = {
 export function writes(driver: 'pg' | 'ioredis', given: Parameters, folder: string) {
   return withListSite(driver, given, folder, async (hosts, proxy) => {
     const choose = chooser(given.seed);
-    const acknowledged: { room: string; item: string; index: number }[] = [];
+    const writer = new ListWriter(hosts);
     const played: string[] = [];
     const requests: Promise<unknown>[] = [];
-    let sent = 0;
-
-    async function write(host: string, room: string, label = 'item'): Promise<Reply | undefined> {
-      const item = `${label}-${sent++}`;
-      const reply = await hosts.visit<Reply>(host, `${room}/${item}`, 'POST');
-      if (reply) acknowledged.push({ room, item, index: reply.items.length - 1 });
-      return reply;
-    }
 
     async function play(fault: Fault): Promise<void> {
       const [room, label] = [`quiet-${played.length}`, `delayed-${played.length}`];
-      const { host: owner } = await eventually('a first write', () => write(choose(ADDRESSES), room));
+      const { host: owner } = await eventually('a first write', () => writer.write(choose(ADDRESSES), room));
       let held: HeldBytes | undefined;
       void proxy.hold(label).then((bytes) => (held = bytes));
-      requests.push(write(owner, room, label));
+      requests.push(writer.write(owner, room, label));
       const delayed = await eventually('a write to delay', async () => held);
       const others = ADDRESSES.filter((host) => host !== owner);
-      await fault(hosts, owner, () => eventually('a later write', () => write(choose(others), room)));
+      await fault(hosts, owner, () => eventually('a later write', () => writer.write(choose(others), room)));
       await delayed.deliver();
       await hosts.untilReady();
     }
 
     const pick = chooser(given.seed + 1);
-    const clients = setInterval(() => requests.push(write(pick(ADDRESSES), pick(BUSY_ROOMS))), WRITE_MS);
+    const clients = setInterval(
+      () => requests.push(writer.write(pick(ADDRESSES), pick(BUSY_ROOMS))),
+      WRITE_MS,
+    );
     try {
       for (const endAt = machineNow() + 1_000 * (given.seconds ?? 100); machineNow() < endAt; )
         for (const [kind, fault] of Object.entries(faults)) {
@@ -72,21 +67,10 @@ export function writes(driver: 'pg' | 'ioredis', given: Parameters, folder: stri
 
     await hosts.replace(ADDRESSES);
     await hosts.untilReady();
-    const stored = new Map<string, readonly string[]>();
-    for (const room of new Set(acknowledged.map(({ room }) => room)))
-      stored.set(
-        room,
-        (await eventually('a last read', () => hosts.visit<Reply>(choose(ADDRESSES), room))).items,
-      );
-    const lost = acknowledged.filter(({ room, item, index }) => stored.get(room)?.[index] !== item);
-    const items = [...stored.values()].flat().filter((item) => !item.startsWith('left '));
     return {
       figures: [
         ...Object.keys(faults).map((kind) => count(kind, played.filter((one) => one === kind).length)),
-        count('acknowledged writes', acknowledged.length),
-        count('failed ones, also at hosts that were down', sent - acknowledged.length),
-        { ...count('acknowledged writes that are lost or overwritten', lost.length), most: 0 },
-        { ...count('writes that are saved twice', items.length - new Set(items).size), most: 0 },
+        ...(await writer.check(() => choose(ADDRESSES))),
       ],
     };
   });

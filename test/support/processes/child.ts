@@ -25,6 +25,8 @@ export interface ChildOptions {
   readonly nodeFlags?: readonly string[];
   /** The name of the network namespace in which it runs. */
   readonly namespace?: string | undefined;
+  /** An open file for its output. */
+  readonly stdout?: number;
 }
 
 export class Child<Calls extends CallTable = CallTable> extends RealProcess {
@@ -38,7 +40,7 @@ export class Child<Calls extends CallTable = CallTable> extends RealProcess {
   constructor(
     module: URL,
     args: readonly string[] = [],
-    { gid, nodeFlags = [], namespace }: ChildOptions = {},
+    { gid, nodeFlags = [], namespace, stdout }: ChildOptions = {},
   ) {
     const prefix = namespace === undefined ? [] : ['ip', 'netns', 'exec', namespace];
     const [execPath, ...prefixArgs] = [...prefix, process.execPath];
@@ -48,7 +50,7 @@ export class Child<Calls extends CallTable = CallTable> extends RealProcess {
         gid,
         execPath,
         execArgv: [...prefixArgs, ...loader, '--no-deprecation', '--expose-gc', ...nodeFlags],
-        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+        stdio: ['ignore', stdout ?? 'ignore', 'pipe', 'ipc'],
         // Where a test starts it: what it runs is not what the test covers.
         env: { ...process.env, NODE_V8_COVERAGE: '' },
       }),
