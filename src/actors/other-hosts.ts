@@ -100,13 +100,15 @@ export class OtherHosts {
 
   /** Never rejects. A host has several relays, so `asked` collects the ids of the hosts that were asked. */
   #visitOffersAt(peer: Contact, asked: Set<string>, visit: (offer: Contact) => unknown): Promise<unknown> {
+    const view = localViewOf(this.#node);
     const ask = async (host: Contact) => {
       if (asked.has(host.id)) return;
       asked.add(host.id);
-      const offer = await this.#node.ping({ ...host, id: this.#offerOf(host) });
+      const target = { ...host, id: this.#offerOf(host) };
+      const offer = await (host === peer ? this.#node.ping(target) : view.askRelayedHost(target, host.id));
       if (offer !== undefined) await visit(offer);
     };
-    const relayed = localViewOf(this.#node).hostsRelayedBy(peer, this.#prefix + HOST_PREFIX);
+    const relayed = view.hostsRelayedBy(peer, this.#prefix + HOST_PREFIX);
     return Promise.allSettled([ask(peer), relayed.then((hosts) => Promise.allSettled(hosts.map(ask)))]);
   }
 
