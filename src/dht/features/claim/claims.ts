@@ -156,7 +156,7 @@ export class Claims {
         this.#deps,
         { ballots: this.#ballots, silentHosts: this.silentHosts, ownerships: this.ownerships, marks },
         contact,
-        { ...options, deadAfterMs },
+        deadAfterMs,
         turn,
         pledge,
       ),

@@ -145,12 +145,12 @@ export class Contest {
     deps: ContestDeps,
     shared: Shared,
     contact: EncodedContact,
-    { deadAfterMs, wait = false }: { readonly deadAfterMs: number; readonly wait?: boolean },
+    deadAfterMs: number,
     turn: Turn,
     pledge?: Pledge,
   ) {
     this.pledge = pledge;
-    this.#pledgeWait = pledge && new PledgeWait(deps, pledge, wait);
+    this.#pledgeWait = pledge && new PledgeWait(deps, pledge);
     this.#backoff = new SplitBackoff(deps);
     this.#deps = deps;
     this.#shared = shared;
@@ -202,9 +202,7 @@ export class Contest {
     const next = await pledgeWait.afterBallot(this.#signal);
     if (next === 'given') return result;
     this.#hasTriedTakeOver ||= pledgeWait.isOwnersLeaseOver;
-    this.#whyUndecided = pledge.isGiven
-      ? 'this node is young, and lets other standbys go first'
-      : pledge.whyNotGiven;
+    this.#whyUndecided = pledge.whyNotGiven;
     pledge.stopAsking();
     if (!next.keepsVotes) this.keeps = 'none';
     return retryAfter(next.pauseMs);

@@ -103,6 +103,8 @@ const FATAL_REFUSALS: ReadonlySet<FaultCode> = new Set([
 
 /** How long other nodes usually need to notice an unresponsive owner, and to wait for it. */
 const TAKEOVER_MS = 2 * limits.claimDeadMs;
+/** With pledges, they need not wait for it. */
+const PLEDGED_TAKEOVER_MS = 2_000;
 
 const UPDATE_OPTIONS = ['signal', 'timeoutMs'];
 
@@ -474,8 +476,9 @@ export class Ownerships {
     const acquisition = this.#acquisitions.get(id);
     if (acquisition === undefined) {
       // We may be too slow to win again, but our ballots would still block those of the waiters.
-      if (this.#ownerships.get(id)?.isWanted)
-        this.#yieldedAt.set(id, this.#deps.options.runtime.now() + TAKEOVER_MS);
+      const ownership = this.#ownerships.get(id);
+      const takeoverMs = ownership?.pledge ? PLEDGED_TAKEOVER_MS : TAKEOVER_MS;
+      if (ownership?.isWanted) this.#yieldedAt.set(id, this.#deps.options.runtime.now() + takeoverMs);
       void this.#endAndUnregister(id, cause);
       return;
     }

@@ -19,12 +19,14 @@ import { type AskingDeps, askHost } from '../../entities/relay/ask-host.js';
 import type { Watches } from '../watch/watches.js';
 import type { Claims } from './claims.js';
 import type { ClaimResult } from './ownerships.js';
+import type { Books } from './pledges/books.js';
 
 export type WaitingDeps = AskingDeps &
   Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> & {
     readonly claims: Pick<Claims, 'claim' | 'ownerships' | 'whyUndecided'>;
     readonly roundTrip: { fewMs(count: number): number };
-    readonly watches: Pick<Watches, 'watch'>;
+    readonly watches: Pick<Watches, 'watch' | 'current'>;
+    readonly books: Pick<Books, 'holdBackIfYoung'> | undefined;
   };
 
 /**
@@ -40,6 +42,7 @@ const MAX_BACKOFF_MS = 2_000;
 const RETRY_JITTER_MS = 300;
 /** From a release to a waiter's vote: the withdrawal, the notice, the watch's find and the ballot, with a margin. */
 const ROUND_TRIPS_OF_WAITER = 8;
+const WATCH_CHECK_MS = 1_000;
 
 /** Resolves when this node owns the id. @throws the errors of `Disgover.claim`. */
 export function claimWhenFree(
@@ -70,6 +73,8 @@ async function claimUntilWon(
   const yieldedAt = deps.claims.ownerships?.yieldedAt(contact.id) ?? Number.NEGATIVE_INFINITY;
   const yieldMs = yieldedAt + waitersTurnMs - runtime.now();
   if (yieldMs > 0) await sleep(runtime, yieldMs, signal);
+  if (deps.books !== undefined && !deps.contacts.registrations.has(contact.id))
+    await deps.books.holdBackIfYoung(contact, claimOptions.leaseMs as number, signal);
   let failures = 0;
   for (;;) {
     signal.throwIfAborted();
@@ -90,8 +95,11 @@ async function claimUntilWon(
 /** Waits until no other running host has the id. Resolves to whether the watch saw such a host. */
 async function waitUntilFree(deps: WaitingDeps, id: ContactId, signal: AbortSignal): Promise<boolean> {
   let keepAlive: AbortScope | undefined;
+  const stop = new AbortScope();
+  const removeAbortListener = onAbort(signal, () => stop.abort(undefined));
+  if (deps.books !== undefined) void stopIfWatchFails(deps, id, stop);
   try {
-    for await (const owner of deps.watches.watch(id, signal)) {
+    for await (const owner of deps.watches.watch(id, stop)) {
       if (owner === undefined || deps.contacts.registrations.get(id)?.equals(owner)) break;
       keepAlive?.abort(undefined);
       keepAlive = new AbortScope();
@@ -101,7 +109,18 @@ async function waitUntilFree(deps: WaitingDeps, id: ContactId, signal: AbortSign
     return sawOwner;
   } finally {
     keepAlive?.abort(undefined);
+    stop.abort(undefined);
+    removeAbortListener();
   }
+}
+
+/** A watch keeps its last value while the holders do not respond. But a claim with pledges can win without them. */
+async function stopIfWatchFails(deps: WaitingDeps, id: ContactId, stop: AbortScope): Promise<void> {
+  for (let failures = 0; failures < 2 && !stop.aborted; ) {
+    await sleep(deps.options.runtime, WATCH_CHECK_MS, stop);
+    failures = deps.watches.current(id) === undefined ? failures + 1 : 0;
+  }
+  stop.abort(undefined);
 }
 
 /**

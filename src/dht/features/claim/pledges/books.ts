@@ -3,17 +3,19 @@
 import type { ClaimOptions } from '../../../../base/call-options.js';
 import { DisgoverError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
+import type { Abortable } from '../../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { keyOfTerms, type LeaseTerms } from '../lease-terms.js';
 import { Book, type BookDeps } from './book.js';
 import { Pledge } from './pledge.js';
+import { letStandbysGoFirst, type PledgeWaitDeps } from './pledge-wait.js';
 
 export class Books {
-  readonly #deps: BookDeps;
+  readonly #deps: BookDeps & PledgeWaitDeps;
   // One entry for each lease of the claims since the last `dropEmpty`.
   readonly #byTerms = new Map<number, Book>();
 
-  constructor(deps: BookDeps) {
+  constructor(deps: BookDeps & PledgeWaitDeps) {
     this.#deps = deps;
   }
 
@@ -38,6 +40,15 @@ export class Books {
 
   pledgeFor(contact: EncodedContact, terms: LeaseTerms): Pledge {
     return new Pledge(this.of(terms), contact);
+  }
+
+  /** See `letStandbysGoFirst`. */
+  holdBackIfYoung(contact: EncodedContact, leaseMs: number, signal: Abortable): Promise<void> {
+    return letStandbysGoFirst(
+      this.#deps,
+      () => this.pledgeFor(contact, { leaseMs, isResumable: false }),
+      signal,
+    );
   }
 
   /** Must not be called while a claim is running, which may be about to use an empty book. */

@@ -3,11 +3,12 @@
 // A claimant that finds a silent owner first asks for the pledges. If it gets them, it votes at once. Otherwise the refusals
 // say when the owner's pledges end, and it votes then. It reserves nothing meanwhile, so it holds up no other claimant.
 //
-// A young node lets the other standbys go first. It may be the former owner in a crash loop, and each of its short turns would
+// A young node lets the other claimants go first. It may be the former owner in a crash loop, and each of its short turns would
 // cost another lease without an owner.
 
 import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
+import { sleep } from '../../../../base/runtime/sleep.js';
 import type { HostCopy } from '../../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../../entities/deps.js';
 import { times } from '../../../times.js';
@@ -27,21 +28,18 @@ const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
 const SPREAD_ROUND_TRIPS = 8;
 /** The head start of the other standbys, in pauses. They may have to find the owner again, and to break a tie. */
 const HEAD_START_PAUSES = 3;
+const YOUTH_CHECK_MS = 250;
 
 export class PledgeWait {
   readonly #deps: PledgeWaitDeps;
   readonly #pledge: Pledge;
-  readonly #isStandby: boolean;
   /** When to vote on the takeover from the owner with this stamp. */
   #vote: { readonly stamp: number; at: number } | undefined;
   #ownersLeaseEnd = Number.NEGATIVE_INFINITY;
   #hasLookedAgain = false;
-  #wasFree = false;
 
-  /** @param isStandby Whether the claim has the option `wait`. */
-  constructor(deps: PledgeWaitDeps, pledge: Pledge, isStandby: boolean) {
+  constructor(deps: PledgeWaitDeps, pledge: Pledge) {
     this.#deps = deps;
-    this.#isStandby = isStandby;
     this.#pledge = pledge;
   }
 
@@ -66,7 +64,7 @@ export class PledgeWait {
       return undefined;
     }
     const spreadMs = roundTrip.fewMs(SPREAD_ROUND_TRIPS) * randomFraction(options.runtime);
-    this.#vote.at = now + refusalMs + spreadMs;
+    this.#vote.at = now + refusalMs + spreadMs + (this.#deps.ledger?.isYoung ? headStartMsOf(this.#deps) : 0);
     return this.#vote.at;
   }
 
@@ -79,25 +77,51 @@ export class PledgeWait {
   async afterBallot(signal: Abortable): Promise<AfterBallot> {
     const pledge = this.#pledge;
     const { options, roundTrip, ledger } = this.#deps;
-    const holdBackMs = this.#isStandby && ledger?.isYoung ? await this.#holdBackMs(signal) : 0;
-    if (holdBackMs > 0) return { pauseMs: holdBackMs, keepsVotes: false };
     if (pledge.isGiven) return 'given';
+    if (ledger?.isYoung) {
+      // The losers of the ballot need a moment to give their pledges back.
+      if (await abortable(pledge.isGivenWithin(roundTrip.pauseMs), signal)) return 'given';
+      const { refusalMs } = pledge;
+      if (refusalMs > 0)
+        return {
+          pauseMs: Math.min(refusalMs + headStartMsOf(this.#deps), times.reservedMs),
+          keepsVotes: false,
+        };
+    }
     if (await abortable(pledge.isGivenWithin(PLEDGES_WAIT_MS), signal)) return 'given';
     // Another claimant may get pledges, so it must get the votes too.
     if (pledge.book.isTurnedAway) return { pauseMs: times.reservedMs, keepsVotes: false };
     // Two claimants may each have some of the pledges, so they must not ask again in step.
     return { pauseMs: 0.2 * roundTrip.pauseMs * randomFraction(options.runtime), keepsVotes: true };
   }
+}
 
-  /** A young standby takes a name only if it is still free a while after it has first found it free. */
-  async #holdBackMs(signal: Abortable): Promise<number> {
-    const { pauseMs } = this.#deps.roundTrip;
-    const wasFree = this.#wasFree;
-    // The losers of the ballot need a moment to give their pledges back.
-    this.#wasFree = this.#pledge.isGiven || (await abortable(this.#pledge.isGivenWithin(pauseMs), signal));
-    if (this.#wasFree) return wasFree ? 0 : Math.min(HEAD_START_PAUSES * pauseMs, PLEDGES_WAIT_MS);
-    const { refusalMs } = this.#pledge;
-    // If too few nodes respond or are old enough, no other standby can win either.
-    return refusalMs === Infinity ? 0 : Math.min(refusalMs, times.reservedMs);
+/**
+ * Holds back the waiting claim of a young node, without any ballot. The wait ends after a lease, when the node is no longer
+ * young, or if the name stays free although the other standbys have had their head start.
+ */
+export async function letStandbysGoFirst(
+  deps: PledgeWaitDeps,
+  newPledge: () => Pledge,
+  signal: Abortable,
+): Promise<void> {
+  const { ledger, options } = deps;
+  const { runtime } = options;
+  if (!ledger?.isYoung) return;
+  const until = runtime.now() + newPledge().book.lease.leaseMs;
+  const isFree = () => {
+    const pledge = newPledge();
+    const refusalMs = abortable(pledge.refusalMsWithin(PLEDGES_WAIT_MS), signal);
+    return refusalMs.then((ms) => ms === 0).finally(() => pledge.stopAsking());
+  };
+  if (await isFree()) {
+    await sleep(runtime, headStartMsOf(deps), signal);
+    if (await isFree()) return;
   }
+  while (ledger.isYoung && runtime.now() < until && !signal.aborted)
+    await sleep(runtime, YOUTH_CHECK_MS, signal);
+}
+
+function headStartMsOf({ roundTrip }: PledgeWaitDeps): number {
+  return Math.min(HEAD_START_PAUSES * roundTrip.pauseMs, PLEDGES_WAIT_MS);
 }
