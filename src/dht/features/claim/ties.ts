@@ -4,6 +4,9 @@
 // Claimants are ranked by a hash of the id and their node id, so that no node wins all ties. Releases up to 0.7.0 rank them by
 // node id alone. If voters disagree, both claimants may insist or both may yield, and then neither wins.
 //
+// A claimant also yields to the first in rank that the voter has just refused. Otherwise all that outrank the present holder
+// of the reservation would retry, and keep taking votes from that one.
+//
 // Invariant: a voter that keeps refusing a claimant goes back to node ids, until the tie ends. So all voters come to agree.
 // Voters do not all go back at the same moment, which prolongs a tie among many claimants. So unless a voter is connected
 // to a node of such a release, it goes back only after times.reservedMs.
@@ -23,6 +26,8 @@ const BALLOTS_BY_HASH = 16;
 const BALLOTS_PER_YIELD = 4;
 /** A tie has ended if no claimant has asked for this long, which is more than the longest backoff. */
 const TIE_ENDS_MS = 2 * times.reservedMs;
+/** A claimant that is told to retry asks again within about this time. */
+const LEADS_MS = 1_000;
 const MAX_TIES = 4_096;
 const MAX_CLAIMANTS = 128;
 
@@ -32,6 +37,7 @@ interface Tie {
   readonly since: number;
   askedAt: number;
   isStuck: boolean;
+  leader?: { readonly node: EncodedContact; readonly askedAt: number };
 }
 
 export class Ties {
@@ -54,7 +60,9 @@ export class Ties {
     tie.isStuck ||=
       ballots >= BALLOTS_BY_HASH && (now - tie.since >= times.reservedMs || this.#hasPeerWithoutRanks());
     this.#ties.set(id, tie);
-    const mustYield = this.precedes(id, rival, claimant);
+    const leader = tie.leader && now - tie.leader.askedAt < LEADS_MS ? tie.leader.node : claimant;
+    const mustYield = this.precedes(id, rival, claimant) || this.precedes(id, leader, claimant);
+    if (!mustYield) tie.leader = { node: claimant, askedAt: now };
     if (ballots > 0 || tie.refusedBallots.size < MAX_CLAIMANTS)
       tie.refusedBallots.set(claimant.id, ballots + (mustYield ? BALLOTS_PER_YIELD : 1));
     return mustYield ? 'yield' : 'retry';

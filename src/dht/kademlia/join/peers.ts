@@ -346,7 +346,7 @@ export class Peers {
       alarms.sleep(waitMs).then(() => 'silent'),
     ]);
     const hasReturned = pool.getActive(contact) !== undefined;
-    if (evidence === 'silent' && !hasReturned) this.#acceptGoodbye(contact);
+    if ((evidence === 'silent' || evidence === 'exited') && !hasReturned) this.#acceptGoodbye(contact);
   }
 
   #acceptGoodbye(contact: EncodedContact): void {
