@@ -1,29 +1,29 @@
-// One rolling deploy upgrades a release and turns `maxLeaseMs` on, and a second one goes back. It runs in virtual time.
+// One rolling deploy upgrades a release, and a second one goes back. The new nodes have `maxLeaseMs`. It runs in virtual time.
 
 import type { Disgover } from '../../test/support/built/disgover.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import type { StartOptions } from '../../test/support/simulated-group.js';
-import type { Build } from '../owners/simulated.js';
 import { Fleet, LEASE_MS, PROVED, STYLES } from './fleet.js';
 import { claimDuring } from './new-claims.js';
 
 const JOBS = Array.from({ length: 3 }, (_, i) => `job-${i}`);
-/** A release is never young, so both sides replace their nodes at this pace. */
+/** A release without pledges is never young, so both sides replace their nodes at this pace. */
 const STEP_MS = 2 * LEASE_MS;
 
 const noCounts = () => ({ won: 0, failed: 0, longestMs: 0, lost: 0, overlaps: 0, orphans: 0 });
 type Counts = ReturnType<typeof noCounts>;
 
-export async function upgradeAndBack(build: Build, seeds: readonly number[]): Promise<Figure[]> {
+/** @param released The build of the release, and `maxLeaseMs` if its nodes have that too. */
+export async function upgradeAndBack(released: StartOptions, seeds: readonly number[]): Promise<Figure[]> {
   const [alone, mixed] = [noCounts(), noCounts()];
   for (const style of STYLES)
     for (const seed of seeds) {
-      await deployTwice(new Fleet(seed, style), { build }, { build }, alone);
-      await deployTwice(new Fleet(seed, style), { build }, PROVED, mixed);
+      await deployTwice(new Fleet(seed, style), released, released, alone);
+      await deployTwice(new Fleet(seed, style), released, PROVED, mixed);
     }
   const pair = (name: string, key: keyof Counts, gate: Partial<Figure> = { most: alone[key] }): Figure[] => [
     { name: `${name}: the release alone`, value: Math.round(alone[key]), unit: '' },
-    { name: `${name}: on and off`, value: Math.round(mixed[key]), unit: '', ...gate },
+    { name: `${name}: up and back`, value: Math.round(mixed[key]), unit: '', ...gate },
   ];
   return [
     ...pair('claims won', 'won', {}),
