@@ -7,7 +7,7 @@ import { slowRoundTripsMs } from '../faults.js';
 import { positionOf } from '../owners/facts.js';
 import type { Fault } from './history.js';
 import { JOBS } from './model.js';
-import { CLIENT, type Host, type ProvedScene } from './scene.js';
+import type { Host, ProvedScene } from './scene.js';
 
 /** What one fault is aimed at. */
 export interface Aim {
@@ -67,7 +67,7 @@ async function halt(aim: Aim, host: Host, how: 'pauses' | 'sleeps', ms: number):
 }
 
 async function restart({ scene, choose }: Aim, host: Host, downMs = choose([20, 300, 2_000])): Promise<void> {
-  if (host.state !== 'runs' || !scene.hasItsAddress(host)) return;
+  if (host.state !== 'runs' || host.isDoomed || !scene.hasItsAddress(host)) return;
   scene.kill(host, { silent: oneIn(choose, 4) });
   await scene.sleep(downMs);
   scene.start(host, choose);
@@ -90,6 +90,7 @@ async function register({ scene, job }: Aim, host: Host | undefined, ms: number)
   void scene.mayFail(host, claim());
   await scene.sleep(ms);
   host.process.setTimer(0, () => {
+    scene.model.onUnregister(host, job);
     over.abort(new DisgoverError('TIMEOUT', 'the fault is over'));
     void scene.mayFail(host, node.unregister({ name: job }));
   });
@@ -172,8 +173,9 @@ export const faults: Record<Fault, (aim: Aim) => Promise<unknown>> = {
     const { scene, choose, owner, others } = aim;
     const { listeners, addresses } = scene;
     const isWhole =
-      listeners.length === addresses.length && listeners.every((host) => scene.hasItsAddress(host));
-    if (!isWhole || owner.address === CLIENT) return;
+      listeners.length === addresses.length &&
+      listeners.every((host) => host.state === 'runs' && !host.isDoomed && scene.hasItsAddress(host));
+    if (!isWhole || owner.isClientOnly) return;
     const absent = others.slice(0, listeners.length + 1 < 2 * owner.quorum ? 0 : 1);
     for (const host of absent) scene.kill(host);
     scene.note(owner, 'loses its address');

@@ -4,10 +4,29 @@
 // 2. Each job has an owner within three leases after the last fault.
 // 3. A claim is lost only during a fault, or while the group recovers from it, which takes at most those three leases.
 // 4. In a deploy that waits for readiness, the jobs of a host that closes move without waiting for a lease.
+// 5. While a quorum of old nodes responds to a healthy process that waits for a job, the job has an owner within a lease and
+//    five seconds. This also holds during faults.
+// 6. A healthy owner keeps its claim if a quorum of any age has responded to it since it won, or for a lease and five seconds.
+//
+// The terms of rules 5 and 6 follow from what the history did, and never from what a node believes:
+//
+// * A process is *healthy* while it runs, has its address, and is not paused, slow or closing. It may be young or client-only.
+// * It *waits* from the start of its program, which keeps a `claim` open or calls the actor every two seconds.
+// * A node *responds* to a process while both are healthy, and no cut lies between them in either direction. A listening
+//   process responds to itself. The same nodes must respond throughout, and others may do anything.
+// * A process *knows* each node that has listened in its lifetime, until it is connected to the node while that closes, or to
+//   a later process at its address.
+// * A node is *old* once it has listened for the largest `maxLeaseMs` among the process and the nodes that it knows.
+// * The *quorum* is the process's own. If it knows twice as many nodes, it is the largest of theirs.
+// * The *lease* is the longest `leaseMs` that a process has had so far.
+// * The time runs from when those nodes could last hear from an owner: from its crash, pause, cut, loss or release. So the
+//   rest of the old lease is part of it.
+// * A young node that takes its predecessor's job from a standby does not start the time anew, unless it lives to be old.
 //
 // `stillOwns()` never becomes true again, so rule 1 needs no sampling. It is enough to ask the earlier owners at each win,
 // and a paused one when it runs again.
 
+import { Liveness } from './liveness.js';
 import type { Host, ProvedScene } from './scene.js';
 
 export const JOBS = ['job/0', 'job/1', 'job/2'];
@@ -22,16 +41,19 @@ export interface Ownership {
   release(): unknown;
 }
 
-interface Tenure extends Ownership {
+export interface Tenure extends Ownership {
   readonly job: string;
   readonly host: Host;
+  readonly wonAt: number;
   successor?: Host;
   isReleased?: boolean;
+  isUnregistered?: boolean;
 }
 
 export class Model {
   readonly #scene: ProvedScene;
   readonly #tenures: Tenure[] = [];
+  readonly #liveness: Liveness;
   #faults = 0;
   /** Set until the group has recovered. */
   #faultsEndedAt: number | undefined;
@@ -39,6 +61,12 @@ export class Model {
 
   constructor(scene: ProvedScene) {
     this.#scene = scene;
+    this.#liveness = new Liveness(scene);
+  }
+
+  /** Begins to judge rule 5. */
+  watch(): void {
+    this.#liveness.watch();
   }
 
   /** The process that has won the job last, unless it knows that it has lost it. */
@@ -51,7 +79,8 @@ export class Model {
     this.#scene.note(host, `owns ${job}`);
     for (const earlier of this.#tenures)
       if (earlier.job === job && earlier.host !== host) earlier.successor ??= host;
-    const tenure = { ...ownership, job, host };
+    const tenure = { ...ownership, job, host, wonAt: this.#scene.now };
+    this.#liveness.onWon(tenure);
     this.#tenures.push(tenure);
     this.#lastWinAt = this.#scene.now;
     ownership.lost.addEventListener('abort', () => this.#onLost(tenure));
@@ -60,10 +89,16 @@ export class Model {
 
   release(job: string): void {
     const tenure = this.#tenureOf(job);
-    if (tenure === undefined) return;
+    if (tenure === undefined || tenure.host.process.isPaused) return;
     this.#scene.note(tenure.host, `releases ${job}`);
     tenure.isReleased = true;
     tenure.release();
+  }
+
+  /** Unregistering a name ends the process's own claim of it. */
+  onUnregister(host: Host, job: string): void {
+    const tenure = this.#tenureOf(job);
+    if (tenure?.host === host) tenure.isUnregistered = true;
   }
 
   async duringFault(fault: () => Promise<unknown>): Promise<void> {
@@ -112,10 +147,14 @@ export class Model {
     return tenure?.host.state === 'runs' && !tenure.lost.aborted && !tenure.isReleased ? tenure : undefined;
   }
 
-  #onLost({ host, job, lost, isReleased }: Tenure): void {
+  #onLost(tenure: Tenure): void {
+    const { host, job, lost, isReleased, isUnregistered } = tenure;
     if (isReleased || host.state !== 'runs') return;
     const text = `loses ${job}: ${lost.reason.message}`;
-    if (this.#faults > 0 || this.#faultsEndedAt !== undefined) this.#scene.note(host, text);
-    else this.#scene.fail('a loss without a fault', host, text);
+    if (this.#faults === 0 && this.#faultsEndedAt === undefined)
+      this.#scene.fail('a loss without a fault', host, text);
+    else if (!isUnregistered && this.#liveness.mustKeep(tenure))
+      this.#scene.fail('a healthy owner loses', host, text);
+    else this.#scene.note(host, text);
   }
 }

@@ -15,6 +15,12 @@ export type ProgramOf = (scene: ProvedScene, host: Host, node: Disgover) => Prog
 const PREFIX = 'job/';
 const BETWEEN_CALLS_MS = 2_000;
 
+/** For a node that only listens. */
+export const noClaims: ProgramOf = (_scene, _host, node) => ({
+  standBy: () => new Promise(() => {}),
+  close: () => node.close(),
+});
+
 export const waitingClaims: ProgramOf = ({ model }, host, node) => ({
   async standBy(job) {
     const claim = await node.claim({ name: job }, { wait: true, leaseMs: host.leaseMs });

@@ -8,16 +8,16 @@ import { type Choose, oneIn } from '../../support/choose.js';
 import { type Aim, aimOf, cut } from './faults.js';
 import type { Routine } from './history.js';
 import { JOBS } from './model.js';
-import { ADDRESSES, type Host, LEASE_MS, type ProvedScene } from './scene.js';
+import { ADDRESSES, type Host, type ProvedScene } from './scene.js';
 
 const POLL_MS = 500;
-const LONGER_LEASE_MS = 7_000;
+const longerLeaseOf = ({ leaseMs }: ProvedScene) => (7 * leaseMs) / 5;
 
 async function untilReady(scene: ProvedScene, host: Host): Promise<void> {
   const isYoung = () =>
     host.started?.node.snapshot().warnings.some(({ condition }) => condition === 'young') ?? true;
   for (let ms = 0; isYoung(); ms += POLL_MS) {
-    assert(ms < 2 * LONGER_LEASE_MS, `${host.name} does not get ready`);
+    assert(ms < 2 * longerLeaseOf(scene), `${host.name} does not get ready`);
     await scene.sleep(POLL_MS);
   }
 }
@@ -38,9 +38,10 @@ async function maybeSplit(scene: ProvedScene, choose: Choose, side: readonly Hos
 
 async function grow(scene: ProvedScene, choose: Choose): Promise<void> {
   const [old, side] = [scene.hosts, scene.listeners.slice(0, 2)];
-  const added = ADDRESSES.filter((address) => !scene.addresses.includes(address));
+  const addresses = ADDRESSES.slice(0, 5);
+  const added = addresses.filter((address) => !scene.addresses.includes(address));
   scene.settings.quorum = 3;
-  scene.addresses = ADDRESSES;
+  scene.addresses = addresses;
   for (const address of added) await untilReady(scene, scene.start({ address }, choose));
   await maybeSplit(scene, choose, side);
   await replace(scene, choose, old);
@@ -67,7 +68,7 @@ export const routines: Record<Routine, (scene: ProvedScene, choose: Choose) => u
 
   async deploy(scene, choose) {
     for (const host of scene.listeners) await untilReady(scene, host);
-    for (const host of scene.listeners) {
+    for (const host of scene.history.onlyClientsClaim ? scene.hosts : scene.listeners) {
       scene.during(() => scene.model.checkHandoff(host));
       await replace(scene, choose, [host]);
     }
@@ -76,18 +77,19 @@ export const routines: Record<Routine, (scene: ProvedScene, choose: Choose) => u
   /** `maxLeaseMs` rises before the leases do or together with them, or the deploy is rolled back halfway. */
   async 'change the lease'(scene, choose) {
     const { settings, hosts } = scene;
+    const longerMs = longerLeaseOf(scene);
     const plan = choose(['in turn', 'together', 'rolled back'] as const);
-    settings.maxLeaseMs = LONGER_LEASE_MS;
-    if (plan === 'together') settings.leasesMs = [LONGER_LEASE_MS];
+    settings.maxLeaseMs = longerMs;
+    if (plan === 'together') settings.leasesMs = [longerMs];
     await replace(scene, choose, hosts.slice(0, 2));
     await maybeSplit(scene, choose, scene.hosts.slice(0, 2));
     if (plan === 'rolled back') {
-      settings.maxLeaseMs = LEASE_MS;
+      settings.maxLeaseMs = scene.leaseMs;
       return replace(scene, choose, scene.hosts.slice(-2));
     }
     await replace(scene, choose, hosts.slice(2));
     if (plan === 'together') return;
-    settings.leasesMs = [LONGER_LEASE_MS, LONGER_LEASE_MS, 3_000];
+    settings.leasesMs = [longerMs, longerMs, 0.6 * scene.leaseMs];
     await replace(scene, choose, scene.hosts.slice(0, 2));
   },
 

@@ -5,17 +5,19 @@ import { createHash } from 'node:crypto';
 import { type Disgover, DisgoverError, Identity, idOf } from '../../../src/index.js';
 import { type Choose, oneIn } from '../../support/choose.js';
 import type { HostProcess } from '../../support/host-process.js';
+import type { CutOptions, Repair } from '../../support/simulated-group.js';
 import { hostAttested } from '../../support/unattested.js';
 import { type Print, Scene } from '../scene.js';
 import { withFloatingAddress } from './floating-address.js';
 import type { ProvedHistory } from './history.js';
 import { JOBS, Model } from './model.js';
-import type { Program, ProgramOf } from './programs.js';
+import { noClaims, type Program, type ProgramOf } from './programs.js';
+import { Reach } from './reach.js';
 
-export const ADDRESSES = ['a', 'b', 'c', 'd', 'e'];
-/** Stands for the address of the client-only host. */
+export const ADDRESSES = [...'abcdefghijklmnopqrstu'];
+/** A client-only host has a stand-in for an address, which begins with this. */
 export const CLIENT = 'client';
-export const LEASE_MS = 5_000;
+const DISTANT_MS = { least: 20, most: 150 };
 /** The extremes that the promise allows. */
 const CLOCK_RATES = [0.951, 1.049];
 
@@ -27,6 +29,12 @@ export interface Place {
   readonly key?: string;
 }
 
+/** Values that differ from the settings of the group. */
+export interface Mistake {
+  readonly quorum?: number;
+  readonly maxLeaseMs?: number;
+}
+
 export interface Host extends Required<Place> {
   readonly name: string;
   readonly id: string;
@@ -34,13 +42,27 @@ export interface Host extends Required<Place> {
   readonly quorum: number;
   readonly maxLeaseMs: number;
   readonly leaseMs: number;
+  readonly isClientOnly: boolean;
+  /** The fault that has started the process also ends it, so no other fault may replace it. */
+  readonly isDoomed: boolean;
+  readonly startedAt: number;
   state: 'runs' | 'closes' | 'exited';
+  /** The processes that were connected to it while it closed. */
+  goodbyeHeardBy?: readonly Host[];
   /** Absent while the node starts. */
-  started?: { readonly node: Disgover; readonly program: Program };
+  started?: {
+    readonly at: number;
+    readonly node: Disgover;
+    readonly program: Program;
+    readonly jobs: readonly string[];
+  };
 }
 
 export class ProvedScene extends Scene<ProvedHistory, Host> {
   readonly model: Model = new Model(this);
+  readonly reach: Reach = new Reach(this);
+  /** The `maxLeaseMs` at the beginning. */
+  readonly leaseMs: number;
   /** The processes that have not exited. */
   hosts: readonly Host[] = [];
   /** What the next process starts with. */
@@ -50,17 +72,41 @@ export class ProvedScene extends Scene<ProvedHistory, Host> {
   readonly #programOf: ProgramOf;
   readonly #machinesByAddress = new Map<string, string>();
   #started = 0;
+  #newAddresses = 0;
 
   constructor(history: ProvedHistory, programOf: ProgramOf, print?: Print) {
     super(history, print);
     this.#programOf = programOf;
     this.addresses = ADDRESSES.slice(0, history.nodes);
-    const quorum = Math.floor(history.nodes / 2) + 1;
-    this.settings = { quorum, maxLeaseMs: LEASE_MS, leasesMs: [LEASE_MS, LEASE_MS, 3_000] };
+    const { quorum = Math.floor(history.nodes / 2) + 1, leaseMs = 5_000 } = history;
+    this.leaseMs = leaseMs;
+    this.settings = { quorum, maxLeaseMs: leaseMs, leasesMs: [leaseMs, leaseMs, 0.6 * leaseMs] };
+    const { least, most } = DISTANT_MS;
+    if (history.isDistant) this.network.latencyMs = (random) => least + (most - least) * random();
   }
 
   get listeners(): Host[] {
-    return this.hosts.filter(({ address }) => address !== CLIENT);
+    return this.hosts.filter(({ isClientOnly }) => !isClientOnly);
+  }
+
+  newAddress(prefix: string): string {
+    return `${prefix}-${++this.#newAddresses}-`;
+  }
+
+  override cutOff(machines: readonly string[], options?: CutOptions): Repair {
+    return this.reach.withCut(super.cutOff(machines, options), machines, options);
+  }
+
+  override pause(machine: string): Repair {
+    const resume = super.pause(machine);
+    // A stopped machine also cuts off a process that replaces the paused one.
+    return this.history.conditions?.pause === 'stopped-machine'
+      ? this.reach.withCut(resume, [machine])
+      : resume;
+  }
+
+  override slowDown(machine: string, roundTripMs: number): Repair {
+    return this.reach.withDelay(super.slowDown(machine, roundTripMs), machine, roundTripMs);
   }
 
   hasItsAddress({ address, machine }: Host): boolean {
@@ -68,16 +114,21 @@ export class ProvedScene extends Scene<ProvedHistory, Host> {
   }
 
   /** Starts a process, without waiting for its node. Half of the processes keep the id of their predecessor. */
-  start({ address, machine = address, key: formerKey }: Place, choose: Choose): Host {
+  start(
+    { address, machine = address, key: formerKey }: Place,
+    choose: Choose,
+    { isDoomed = false, ...mistake }: Mistake & { readonly isDoomed?: boolean } = {},
+  ): Host {
     const { group, history, settings } = this;
     const name = `${address}${this.#started++}`;
     const key = formerKey !== undefined && oneIn(choose, 2) ? formerKey : name;
     const secret = createHash('sha256').update(`${history.seed} ${key}`).digest();
+    const isClientOnly = address.startsWith(CLIENT);
     // Signatures take much of the time of a history, so only the node that needs a key has one.
-    const identity = address === CLIENT ? new Identity(secret) : undefined;
+    const identity = isClientOnly ? new Identity(secret) : undefined;
     const id = identity?.id ?? idOf(`${history.seed} ${key}`);
     const [leaseMs, rate] = [choose(settings.leasesMs), choose(history.hasDrift ? CLOCK_RATES : [1])];
-    const { quorum, maxLeaseMs } = settings;
+    const { quorum, maxLeaseMs } = { ...settings, ...mistake };
     group.clockRates.set(machine, rate);
     const process = group.processOf(machine);
     const host: Host = {
@@ -90,6 +141,9 @@ export class ProvedScene extends Scene<ProvedHistory, Host> {
       quorum,
       maxLeaseMs,
       leaseMs,
+      isClientOnly,
+      isDoomed,
+      startedAt: this.now,
       state: 'runs',
     };
     this.hosts = [...this.hosts, host];
@@ -115,9 +169,12 @@ export class ProvedScene extends Scene<ProvedHistory, Host> {
   async close(host: Host): Promise<void> {
     this.note(host, 'closes');
     host.state = 'closes';
+    const isConnected = (other: Host) => this.reach.areConnected(host, other);
+    const connected = this.hosts.filter(isConnected);
     await host.started?.program.close();
     // Its last frames are still under way.
-    await this.sleep(20);
+    await this.sleep(this.history.isDistant ? 2 * DISTANT_MS.most : 20);
+    host.goodbyeHeardBy = connected.filter(isConnected);
     this.kill(host);
   }
 
@@ -139,8 +196,8 @@ export class ProvedScene extends Scene<ProvedHistory, Host> {
   }
 
   async #run(host: Host, identity: Identity | undefined): Promise<void> {
-    const { address, machine, id, quorum, maxLeaseMs } = host;
-    const plain = this.group.transportOf(machine, { listen: address !== CLIENT });
+    const { address, machine, id, quorum, maxLeaseMs, isClientOnly } = host;
+    const plain = this.group.transportOf(machine, { listen: !isClientOnly });
     const log = (_fields: object, message: string) => this.trace(host, `logs: ${message}`);
     const seeds = this.addresses.filter((other) => other !== address);
     const node = await this.group.start(machine, seeds, {
@@ -151,10 +208,11 @@ export class ProvedScene extends Scene<ProvedHistory, Host> {
       maxLeaseMs,
       logger: { debug() {}, info() {}, warn: log, error: log },
     });
-    const program = this.#programOf(this, host, node);
-    host.started = { node, program };
+    const claims = isClientOnly || !this.history.onlyClientsClaim;
+    const program = (claims ? this.#programOf : noClaims)(this, host, node);
     // Each listening host leaves one job to the others, so that some nodes know a name only as its holders.
-    const jobs = JOBS.filter((_, i) => i !== ADDRESSES.indexOf(address) % JOBS.length);
+    const jobs = JOBS.filter((_, i) => claims && i !== ADDRESSES.indexOf(address) % JOBS.length);
+    host.started = { at: this.now, node, program, jobs };
     const standBy = async (job: string) => {
       while (host.state === 'runs') await program.standBy(job);
     };
