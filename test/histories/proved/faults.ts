@@ -78,6 +78,7 @@ async function register({ scene, job }: Aim, host: Host | undefined, ms: number)
   if (host?.started === undefined || host.state !== 'runs' || host.process.isPaused) return;
   const { node } = host.started;
   scene.note(host, `registers ${job} for ${ms} ms, and claims it`);
+  const onUnregistered = scene.model.onRegister(host, job);
   const over = new AbortController();
   const claim = async () => {
     await node.register({ name: job, data: host.name });
@@ -90,9 +91,8 @@ async function register({ scene, job }: Aim, host: Host | undefined, ms: number)
   void scene.mayFail(host, claim());
   await scene.sleep(ms);
   host.process.setTimer(0, () => {
-    scene.model.onUnregister(host, job);
     over.abort(new DisgoverError('TIMEOUT', 'the fault is over'));
-    void scene.mayFail(host, node.unregister({ name: job }));
+    void scene.mayFail(host, node.unregister({ name: job })).then(onUnregistered);
   });
 }
 

@@ -17,6 +17,7 @@ export class Liveness {
   readonly #heardAt = new Map(JOBS.map((job) => [job, new Map<Host, number>()]));
   readonly #latest = new Map<string, Tenure>();
   readonly #outOfTurn = new Set<Tenure>();
+  readonly #registrations = new Set<Pick<Tenure, 'host' | 'job'>>();
   /** The jobs that have been reported, until they have an owner again. */
   readonly #late = new Set<string>();
   #longestLeaseMs = 0;
@@ -43,11 +44,18 @@ export class Liveness {
     if (this.#late.delete(job))
       this.#scene.note(host, `ends a wait of ${Math.round(waitedMs)} ms for ${job}`);
     this.#latest.set(job, tenure);
-    this.#noteHeard(tenure);
+    if (!this.#outOfTurn.has(tenure)) this.#noteHeard(job, host);
+  }
+
+  onRegister(host: Host, job: string): () => void {
+    const registration = { host, job };
+    this.#registrations.add(registration);
+    return () => this.#registrations.delete(registration);
   }
 
   /** Whether rule 6 forbids that the owner loses its claim now. */
-  mustKeep({ host, wonAt }: Tenure): boolean {
+  mustKeep({ host, job, wonAt }: Tenure): boolean {
+    if (this.#registrantsOf(job).length > 0) return false;
     this.#updateOutlooks();
     const since = this.#outlooks.get(host)?.quorumSince ?? Infinity;
     return since <= Math.max(wonAt, this.#scene.now - host.leaseMs - MARGIN_MS);
@@ -63,10 +71,11 @@ export class Liveness {
   }
 
   #checkJob(job: string): void {
+    for (const host of this.#registrantsOf(job)) this.#noteHeard(job, host);
     const tenure = this.#latest.get(job);
     if (tenure !== undefined && tenure.host.state !== 'exited' && !tenure.lost.aborted) {
-      this.#noteHeard(tenure);
       if (this.#outOfTurn.has(tenure) && this.#isYoung(tenure.host)) return;
+      this.#noteHeard(job, tenure.host);
     }
     const wait = this.#longestWaitFor(job);
     if (wait === undefined || wait.ms <= this.#longestLeaseMs + MARGIN_MS || this.#late.has(job)) return;
@@ -75,11 +84,15 @@ export class Liveness {
     this.#scene.fail('late owner', wait.host, `has waited for ${job} with a quorum since ${since}`);
   }
 
-  #noteHeard(tenure: Tenure): void {
+  #registrantsOf(job: string): Host[] {
+    return [...this.#registrations]
+      .filter((one) => one.job === job && one.host.state !== 'exited')
+      .map(({ host }) => host);
+  }
+
+  #noteHeard(job: string, owner: Host): void {
     const { listeners, reach, now } = this.#scene;
-    if (this.#outOfTurn.has(tenure) && this.#isYoung(tenure.host)) return;
-    for (const node of listeners)
-      if (reach.arrives(tenure.host, node)) this.#heardAt.get(tenure.job)?.set(node, now);
+    for (const node of listeners) if (reach.arrives(owner, node)) this.#heardAt.get(job)?.set(node, now);
   }
 
   #longestWaitFor(job: string, except?: Host): { readonly host: Host; readonly ms: number } | undefined {

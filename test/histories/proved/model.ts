@@ -21,6 +21,7 @@
 // * The *lease* is the longest `leaseMs` that a process has had so far.
 // * The time runs from when those nodes could last hear from an owner: from its crash, pause, cut, loss or release. So the
 //   rest of the old lease is part of it.
+// * `register` of a job's name outranks claims by design. So it counts as an owner, and may end a claim.
 // * A young node that takes its predecessor's job from a standby does not start the time anew, unless it lives to be old.
 //
 // `stillOwns()` never becomes true again, so rule 1 needs no sampling. It is enough to ask the earlier owners at each win,
@@ -47,7 +48,6 @@ export interface Tenure extends Ownership {
   readonly wonAt: number;
   successor?: Host;
   isReleased?: boolean;
-  isUnregistered?: boolean;
 }
 
 export class Model {
@@ -95,10 +95,9 @@ export class Model {
     tenure.release();
   }
 
-  /** Unregistering a name ends the process's own claim of it. */
-  onUnregister(host: Host, job: string): void {
-    const tenure = this.#tenureOf(job);
-    if (tenure?.host === host) tenure.isUnregistered = true;
+  /** Returns the function to call once the process has unregistered the job. */
+  onRegister(host: Host, job: string): () => void {
+    return this.#liveness.onRegister(host, job);
   }
 
   async duringFault(fault: () => Promise<unknown>): Promise<void> {
@@ -148,13 +147,12 @@ export class Model {
   }
 
   #onLost(tenure: Tenure): void {
-    const { host, job, lost, isReleased, isUnregistered } = tenure;
+    const { host, job, lost, isReleased } = tenure;
     if (isReleased || host.state !== 'runs') return;
     const text = `loses ${job}: ${lost.reason.message}`;
     if (this.#faults === 0 && this.#faultsEndedAt === undefined)
       this.#scene.fail('a loss without a fault', host, text);
-    else if (!isUnregistered && this.#liveness.mustKeep(tenure))
-      this.#scene.fail('a healthy owner loses', host, text);
+    else if (this.#liveness.mustKeep(tenure)) this.#scene.fail('a healthy owner loses', host, text);
     else this.#scene.note(host, text);
   }
 }

@@ -76,7 +76,9 @@ export const routines: Record<Routine, (scene: ProvedScene, choose: Choose) => u
 
   /** `maxLeaseMs` rises before the leases do or together with them, or the deploy is rolled back halfway. */
   async 'change the lease'(scene, choose) {
-    const { settings, hosts } = scene;
+    const { settings } = scene;
+    // The nodes must allow the longer lease before a client-only host asks for it.
+    const hosts = [...scene.listeners, ...scene.hosts.filter(({ isClientOnly }) => isClientOnly)];
     const longerMs = longerLeaseOf(scene);
     const plan = choose(['in turn', 'together', 'rolled back'] as const);
     settings.maxLeaseMs = longerMs;
