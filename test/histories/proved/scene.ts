@@ -217,7 +217,9 @@ export class ProvedScene extends Scene<ProvedHistory, Host> {
       while (host.state === 'runs') await program.standBy(job);
     };
     await Promise.all(jobs.map(standBy)).catch((error) => {
-      if (host.state === 'runs') throw error;
+      // The holders refuse the claims of a node that they cannot dial, which ends even a claim that waits.
+      const isRefused = error.code === 'ERR_DIAL_FAILED' && !this.hasItsAddress(host);
+      if (host.state === 'runs' && !isRefused) throw error;
     });
   }
 }
