@@ -132,7 +132,7 @@ export class Contest {
    * process confirms another id, so a host in a crash loop would otherwise get a new grace period for each crash.
    */
   #hostRestartedAt: number | undefined;
-  readonly #backoff: SplitBackoff;
+  #backoff: SplitBackoff;
   /** The copy of the silent owner that this claim waits for, or has waited for. */
   #awaitedOwner: HostCopy | undefined;
   /** A copy that its host has denied. If that host is slow, the holders may still have it. */
@@ -507,6 +507,8 @@ export class Contest {
     if (stamp <= this.#newestRegistration.stamp) return false;
     this.#newestRegistration = { stamp, firstSeenAt: this.#now };
     this.#hostRestartedAt = undefined;
+    // Rivals may have tied for all the time that the nodes were young. That tie is over.
+    if (this.pledge !== undefined) this.#backoff = new SplitBackoff(this.#deps);
     return true;
   }
 
