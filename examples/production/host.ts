@@ -33,8 +33,6 @@ export async function startHost(config: Config, logger: Logger, nodeOptions: Dis
     requireIdentity: true,
     seeds,
     ...(config.hosts !== undefined && { expect: config.hosts }),
-    // Until a seed responds, a client-only node does not know its private network, and `actors` would refuse the URL.
-    ...(config.isClientOnly && { dial: { allow: [config.ip] } }),
     quorum,
     ...(maxLeaseMs > 0 && { maxLeaseMs }),
     logger,

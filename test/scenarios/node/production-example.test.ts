@@ -80,6 +80,8 @@ class Deployment {
     const host = await startHost(config, pino(options, { write: (line) => this.problems.push(line) }), {
       transport: memory({ network, host: ip, port: config.nodePort, listen: !config.isClientOnly }),
       secret: SECRET,
+      // Over TCP, a client-only node would learn this network from its seeds.
+      ...(config.isClientOnly && { dial: { allow: ['10.0.0.0/8'] } }),
       runtime: this.nodes.processOf(ip),
       ...(this.#isOfPods && { seeds: [this.#podList()] }),
     });
