@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { constants, getPriority, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Child, CROWDED } from '../../support/processes/child.js';
@@ -62,9 +63,12 @@ export class Hosts {
       const stdout = openSync(join(this.#folder, `${host}.log`), 'a');
       const child = this.group.start<Calls>(PROGRAM, { host, nodeFlags: CROWDED, stdout });
       closeSync(stdout);
+      // A real host loads on its own machine, and takes no processor time from those that serve.
+      setPriority(child.pid, constants.priority.PRIORITY_LOW);
       return { host, child };
     });
     await Promise.all(next.map(({ child }) => child.call('load', this.#example)));
+    for (const { child } of next) setPriority(child.pid, getPriority());
     const killed = hosts.map((host) => this.#children.has(host) && this.group.kill(this.at(host)));
     await Promise.all([...killed, afterKill()]);
     for (const { host, child } of next) {
