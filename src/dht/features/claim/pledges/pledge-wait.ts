@@ -77,20 +77,17 @@ export class PledgeWait {
   async afterBallot(signal: Abortable): Promise<AfterBallot> {
     const pledge = this.#pledge;
     const { options, roundTrip, ledger } = this.#deps;
-    if (pledge.isGiven) return 'given';
-    if (ledger?.isYoung) {
-      // The losers of the ballot need a moment to give their pledges back.
-      if (await abortable(pledge.isGivenWithin(roundTrip.pauseMs), signal)) return 'given';
-      const { refusalMs } = pledge;
-      if (refusalMs > 0)
-        return {
-          pauseMs: Math.min(refusalMs + headStartMsOf(this.#deps), times.reservedMs),
-          keepsVotes: false,
-        };
-    }
-    if (await abortable(pledge.isGivenWithin(PLEDGES_WAIT_MS), signal)) return 'given';
-    // Another claimant may get pledges, so it must get the votes too.
-    if (pledge.book.isTurnedAway) return { pauseMs: times.reservedMs, keepsVotes: false };
+    // The losers of the ballot need a moment to give their pledges back.
+    const momentMs = Math.min(roundTrip.pauseMs, PLEDGES_WAIT_MS);
+    if (pledge.isGiven || (await abortable(pledge.isGivenWithin(momentMs), signal))) return 'given';
+    // Another claimant may get its pledges sooner, so it must get the votes too.
+    const stepBack = (ms: number) => ({ pauseMs: Math.min(ms, times.reservedMs), keepsVotes: false });
+    if (pledge.book.youthMs > PLEDGES_WAIT_MS) return stepBack(pledge.book.youthMs - PLEDGES_WAIT_MS / 2);
+    if (ledger?.isYoung && pledge.refusalMs > 0)
+      return stepBack(pledge.refusalMs + headStartMsOf(this.#deps));
+    if (await abortable(pledge.isGivenWithin(PLEDGES_WAIT_MS - momentMs), signal)) return 'given';
+    if (pledge.book.isTurnedAway) return stepBack(times.reservedMs);
+    if (pledge.refusalMs === Infinity) return stepBack(PLEDGES_WAIT_MS);
     // Two claimants may each have some of the pledges, so they must not ask again in step.
     return { pauseMs: 0.2 * roundTrip.pauseMs * randomFraction(options.runtime), keepsVotes: true };
   }
