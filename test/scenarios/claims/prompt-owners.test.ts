@@ -73,6 +73,16 @@ describe('the name of a crashed owner', () => {
       expect((await claims).filter(({ isMine }) => isMine)).to.have.length(1);
     }));
 
+  it('is taken over with a warning that names a client-only owner, and not its relays', () =>
+    inGroup(3, 2, async (group) => {
+      const { id } = await group.start('owner', SEEDS, CLIENT);
+      await claimAt(group, 'owner');
+      group.kill('owner');
+      await claimAt(group, 'node-0');
+      const { warnings } = group.get('node-0').snapshot();
+      expect(warnings.find(({ condition }) => condition === 'takeover')?.message).to.include(id);
+    }));
+
   it('is waited for as at best effort if that owner had no pledges', () =>
     inGroup(3, 2, async (group) => {
       await group.start('owner', SEEDS, { ...CLIENT, maxLeaseMs: undefined } as unknown as StartOptions);

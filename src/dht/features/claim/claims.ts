@@ -68,12 +68,12 @@ import { abortable } from '../../../base/runtime/abort.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../../base/runtime/semaphore.js';
 import { withResolvers } from '../../../base/runtime/with-resolvers.js';
-import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { HostCopy } from '../../entities/contacts/copy.js';
 import type { Ballots, BallotsDeps } from './ballots.js';
 import type { Contest, ContestDeps } from './contest.js';
 import type { Marks, MarksDeps } from './marks.js';
+import { ownerTextOf } from './owner-text.js';
 import type { ClaimResult, Ownerships, OwnershipsDeps } from './ownerships.js';
 import type { SilentHosts, SilentHostsDeps } from './silent-hosts.js';
 import type { Turn, TurnDeps } from './turn.js';
@@ -193,9 +193,10 @@ export class Claims {
       reports.raise({ name: 'claimUndecided', key: whyUndecided, warning: error, fields });
   }
 
-  #reportTakeover({ contact, host }: HostCopy): void {
+  #reportTakeover(owner: HostCopy): void {
+    const { contact, host } = owner;
     const { reports } = this.#deps;
-    const address = placeTextOf(contact);
+    const address = ownerTextOf(owner);
     const fields = { ...logFieldsOf(contact.id), peer: host, address };
     reports.record('takeover', undefined, () => fields);
     const detail = `this node takes over names of the host at ${address}, which has crashed, is paused or is cut off: see its log`;

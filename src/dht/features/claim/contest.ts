@@ -8,7 +8,6 @@ import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../../base/runtime/random.js';
-import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Extensions } from '../../../net/extensions.js';
 import type { Confirmer } from '../../entities/confirm/confirmer.js';
@@ -32,6 +31,7 @@ import type { BallotOutcome } from './ballot.js';
 import type { Ballots } from './ballots.js';
 import { failedOwnerOf, knownOwnerOf } from './known-owner.js';
 import type { Marks } from './marks.js';
+import { ownerTextOf } from './owner-text.js';
 import type { Ownerships } from './ownerships.js';
 import type { Pledge } from './pledges/pledge.js';
 import { PledgeWait, type PledgeWaitDeps } from './pledges/pledge-wait.js';
@@ -244,8 +244,8 @@ export class Contest {
     if (step.type === 'ballot') return this.#runBallotInGroup(step.dead);
     this.#whyUndecided = 'its host does not count as dead yet';
     if (step.type === 'findAgain') return retryAfter(this.#pauseMs);
-    const { contact } = step.type === 'awaitHost' ? step.copy : step.dead.owner;
-    this.#whyUndecided += `: check the process at ${placeTextOf(contact)}, and the network to it`;
+    const owner = step.type === 'awaitHost' ? step.copy : step.dead.owner;
+    this.#whyUndecided += `: check the process at ${ownerTextOf(owner)}, and the network to it`;
     return step.type === 'awaitHost'
       ? this.#awaitHost(step.copy, step.until)
       : this.#replaceWhenPledgesEnd(step.dead, step.silentSince);
