@@ -23,6 +23,7 @@ import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
 import { times } from '../../times.js';
 import { Crowding, type CrowdingDeps } from './crowding.js';
+import type { GroupTerms } from './pledges/terms.js';
 
 export interface GroupSizeDeps extends CrowdingDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'quorum' | 'runtime'>;
@@ -33,7 +34,7 @@ export interface GroupSizeDeps extends CrowdingDeps {
   readonly quorum: Pick<Quorum, 'ping'>;
   readonly peers: { offerConnectedPeers(): void };
   readonly selfLookup: { runNow(): Promise<void> };
-  readonly groupTerms: { readonly current: { readonly quorum: number } } | undefined;
+  readonly groupTerms: Pick<GroupTerms, 'current' | 'hasPeerWithLargerQuorum' | 'onSeekingNodes'> | undefined;
 }
 
 /** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
@@ -89,12 +90,16 @@ export class GroupSize {
     this.reportIfBelowQuorum();
   }
 
-  /** Adds the nodes that the table lacks. Joining nodes cannot dial a client-only one, so that asks a peer for them. */
-  meetMoreNodes(): void {
-    const { options, self, routing, peers } = this.#deps;
+  /**
+   * Adds the nodes that the table lacks, if the caller has too few or the group may be growing. Joining nodes cannot dial a
+   * client-only one, so that asks a peer for them.
+   */
+  meetMoreNodes(hasTooFew: boolean): void {
+    const { options, self, routing, peers, groupTerms } = this.#deps;
     const now = options.runtime.now();
-    if (now < this.#soughtAt + MEETING_GAP_MS) return;
+    if (now < this.#soughtAt + MEETING_GAP_MS || !(hasTooFew || groupTerms?.hasPeerWithLargerQuorum)) return;
     this.#soughtAt = now;
+    groupTerms?.onSeekingNodes();
     peers.offerConnectedPeers();
     routing.verifyWaitingNodes();
     // For a neighbour, `checkLiveness` asks for the nodes near us.
@@ -131,7 +136,7 @@ export class GroupSize {
     if (options.quorum === undefined) return undefined;
     const needed = this.#quorumInForce - this.#selfCount;
     void this.#meetNeighbours();
-    if (routing.size < needed) this.meetMoreNodes();
+    this.meetMoreNodes(routing.size < needed);
     if (needed > 0)
       for (const node of routing.closest(self.contact.key, needed))
         if (liveness.reachedAt(node) < options.runtime.now() - QUIET_MS) void quorum.ping(node);
@@ -153,7 +158,7 @@ export class GroupSize {
     const meeting = this.#meetNeighbours();
     if (meeting !== undefined) return meeting.then(() => this.reachesQuorum(metBy));
     const needed = this.#quorumInForce - this.#selfCount;
-    if (routing.size < needed) this.meetMoreNodes();
+    this.meetMoreNodes(routing.size < needed);
     const isNew = ({ id }: EncodedContact) => (this.#addedAt.get(id) ?? -Infinity) > metBy;
     // A valid group has fewer than twice the quorum, but the table may still list as many former nodes.
     const nodes = routing.closest(self.contact.key, 4 * options.quorum).filter((node) => !isNew(node));

@@ -47,6 +47,30 @@ describe("a peer's larger quorum", () => {
       expect(group.all.map((node) => node.readiness().isReady)).to.deep.equal([true, true, true]);
     }));
 
+  it('counts at a client-only host that was idle while the group has grown', () =>
+    new SimulatedGroup(1, { quorum: 3, maxLeaseMs: 5_000 }).run(async (group) => {
+      await group.startMany(3);
+      const host = await group.start('host', ['node-0'], { listen: false, quorum: 2 });
+      await group.runtime.sleep(10_000);
+      for (const added of ['a', 'b']) await group.start(added, ['node-0']);
+      await group.runtime.sleep(6_000);
+      group.cutOff(['host', 'node-0', 'node-1']);
+      expect((await group.get('a').claim({ name: 'job' })).stillOwns()).to.equal(true);
+      expect(await host.claim({ name: 'job' }).catch(({ code }) => code)).to.equal('ERR_CLAIM_UNDECIDED');
+    }));
+
+  it('stops counting at a client-only host that has watched the group stay small', () =>
+    new SimulatedGroup(1, { quorum: 2, maxLeaseMs: 5_000 }).run(async (group) => {
+      await group.startMany(2);
+      await group.start('mistyped', ['node-0'], { quorum: 3 });
+      const host = await group.start('host', ['node-0'], { listen: false });
+      const { stillOwns } = await host.claim({ name: 'job' });
+      await group.runtime.sleep(8_000);
+      group.kill('mistyped');
+      await group.runtime.sleep(20_000);
+      expect(stillOwns()).to.equal(true);
+    }));
+
   it('is reported as missing once the peer has crashed', () =>
     afterMeeting(async (group) => {
       group.kill('strict');

@@ -50,7 +50,7 @@ export class Keepers {
   /** Looks for further nodes, unless the spares are there or the group cannot have any more. */
   seekSpares(quorum: number): void {
     const wanted = Math.min(quorum + SPARES, 2 * quorum - 1);
-    if (this.all.filter(isResponding).length < wanted) this.#deps.groupSize.meetMoreNodes();
+    this.#deps.groupSize.meetMoreNodes(this.all.filter(isResponding).length < wanted);
   }
 
   /** If enough keepers have all the names, drops the others. The most recent receipts stay. */

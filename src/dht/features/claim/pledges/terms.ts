@@ -33,6 +33,7 @@ export class GroupTerms {
   readonly #differing = new LatestMap<string, Peer>(limits.sessions);
   /** Since when this node has known of too few nodes for two of its quorums. Infinite while it knows of more. */
   #smallSince: number;
+  #soughtAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: GroupTermsDeps) {
     const { quorum = 0, maxLeaseMs = 0, runtime } = deps.options;
@@ -46,7 +47,8 @@ export class GroupTerms {
     if (this.#differing.size === 0) return this.#own;
     const peers = this.#differingPeers();
     const maxLeaseMs = Math.max(this.#own.maxLeaseMs, ...peers.map((peer) => peer.maxLeaseMs));
-    const hasBeenSmall = this.#deps.options.runtime.now() >= this.#smallSince + maxLeaseMs;
+    const hasBeenSmall =
+      this.#isUpToDate && this.#deps.options.runtime.now() >= this.#smallSince + maxLeaseMs;
     const quorums = peers.map(({ quorum }) => quorum);
     return { quorum: quorumInForce(this.#own.quorum, quorums, hasBeenSmall), maxLeaseMs };
   }
@@ -54,6 +56,23 @@ export class GroupTerms {
   /** Whether all listening nodes keep books, as far as this one knows. Pledges alone then decide. */
   get doAllPledge(): boolean {
     return this.#differing.size === 0 || this.#differingPeers().every(({ maxLeaseMs }) => maxLeaseMs > 0);
+  }
+
+  get hasPeerWithLargerQuorum(): boolean {
+    return this.#differing.size > 0 && this.#differingPeers().some(({ quorum }) => quorum > this.#own.quorum);
+  }
+
+  /** Joining nodes cannot dial a client-only node, so its count holds only while it keeps asking for them. */
+  get #isUpToDate(): boolean {
+    const { options, self } = this.#deps;
+    return !self.isClientOnly || options.runtime.now() < this.#soughtAt + this.#own.maxLeaseMs;
+  }
+
+  /** Called when this node asks a peer for the nodes that it lacks. */
+  onSeekingNodes(): void {
+    const now = this.#deps.options.runtime.now();
+    if (!this.#isUpToDate) this.#smallSince = Math.max(this.#smallSince, now);
+    this.#soughtAt = now;
   }
 
   /** Called for the HELLO of a listening peer. */
