@@ -137,6 +137,8 @@ export class Contest {
   #awaitedOwner: HostCopy | undefined;
   /** A copy that its host has denied. If that host is slow, the holders may still have it. */
   #deniedCopy: HostCopy | undefined;
+  /** A registration that voters have reported, but that a takeover with pledges has stopped searching for. */
+  #ignoredStamp = NO_STAMP;
   #hasTriedTakeOver = false;
   #hasAwaitedOtherFind = false;
   #whyUndecided: string | Pledge = 'the holders have not answered yet';
@@ -262,13 +264,13 @@ export class Contest {
     this.#noteRegistration(owner.stamp);
     this.#turn.extendDeadline(takeoverWaitMsOf(owner, this.#deadAfterMs));
     const voteAt = await (this.#pledgeWait as PledgeWait).timeToVote(owner, silentSince, this.#signal);
+    if (voteAt !== undefined) [this.#awaitedOwner, this.#ignoredStamp] = [owner, dead.stamp];
     if (voteAt !== undefined && voteAt <= this.#now) {
       await abortable(Promise.resolve(ballots.pacer.awaitGroup()), this.#signal);
       return this.#runBallot(dead);
     }
     this.keeps = 'none';
     if (voteAt === undefined) return retryAfter(this.#pauseMs);
-    this.#awaitedOwner = owner;
     const response = await silentHosts.awaitResponse(owner, voteAt, this.#signal);
     if (response === false) return RETRY_AT_ONCE;
     const answer = response === true ? await abortable(silentHosts.askAgain(owner), this.#signal) : response;
@@ -285,8 +287,8 @@ export class Contest {
     const { silentHosts } = this.#shared;
     if (silentHosts.size === 0 || this.#hasTriedTakeOver || this.#isKnownToCluster) return undefined;
     const copy = this.#awaitedOwner ?? knownOwnerOf(this.#deps, this.#contact.id);
-    if (!copy?.leaseMs || copy.stamp < this.#newestRegistration.stamp || !silentHosts.isKnownSilent(copy))
-      return undefined;
+    if (!copy?.leaseMs || !silentHosts.isKnownSilent(copy)) return undefined;
+    if (Math.max(copy.stamp, this.#ignoredStamp) < this.#newestRegistration.stamp) return undefined;
     this.#awaitedOwner = copy;
     this.#turn.releaseBallotSlot();
     return this.#stepAfter(this.#startProbing(copy), this.#now);
@@ -364,6 +366,7 @@ export class Contest {
     return afterFind(status, {
       findStartedAt,
       deadAfterMs: this.#deadAfterMs,
+      pledgedSearchMs: this.#deps.groupTerms?.doAllPledge ? SHORT_PAUSE_FRACTION * this.#pauseMs : undefined,
       newestRegistration: this.#newestRegistration,
     });
   }

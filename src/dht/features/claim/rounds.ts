@@ -31,6 +31,8 @@ export interface NewestRegistration {
 export interface Timing {
   readonly findStartedAt: number;
   readonly deadAfterMs: number;
+  /** Replaces `deadAfterMs` in the search for a registration that a voter has reported, if pledges protect its owner. */
+  readonly pledgedSearchMs?: number | undefined;
   readonly newestRegistration: NewestRegistration;
 }
 
@@ -65,13 +67,15 @@ export function afterFind(status: OwnerStatus, timing: Timing): AfterFind {
     case 'none': {
       // If voters have reported a registration that our finds have missed for `deadAfterMs`, its host counts as
       // dead, so we tell the voters to ignore it.
-      const stamp = hasSearchedLongEnough(timing) ? timing.newestRegistration.stamp : NO_STAMP;
+      const stamp = hasSearchedLongEnough(timing, timing.pledgedSearchMs)
+        ? timing.newestRegistration.stamp
+        : NO_STAMP;
       return { type: 'ballot', dead: { stamp } };
     }
     case 'silent':
       return afterFindingSilentOwner(status.copy, status.silentSince, timing);
     case 'pledged': {
-      const dead = deadOwnerOf(status.copy, timing);
+      const dead = deadOwnerOf(status.copy, timing, timing.pledgedSearchMs);
       return dead ? { type: 'awaitPledges', dead, silentSince: status.silentSince } : { type: 'findAgain' };
     }
   }
@@ -87,17 +91,23 @@ function afterFindingSilentOwner(copy: HostCopy, silentSince: number, timing: Ti
 }
 
 /** `undefined` if we have heard of a newer registration. Its host may be running, so we search for it first. */
-function deadOwnerOf(owner: HostCopy, timing: Timing): (DeadOwner & { owner: HostCopy }) | undefined {
+function deadOwnerOf(
+  owner: HostCopy,
+  timing: Timing,
+  searchMs?: number,
+): (DeadOwner & { owner: HostCopy }) | undefined {
   const stamp = Math.max(ballotStampOf(owner), timing.newestRegistration.stamp);
-  return stamp > ballotStampOf(owner) && !hasSearchedLongEnough(timing) ? undefined : { stamp, owner };
+  return stamp > ballotStampOf(owner) && !hasSearchedLongEnough(timing, searchMs)
+    ? undefined
+    : { stamp, owner };
 }
 
 /**
  * Whether `deadAfterMs` has passed since the claim heard of the newest registration. If no find has returned
  * that registration by then, its host counts as dead: we have no address at which to probe it.
  */
-function hasSearchedLongEnough({ findStartedAt, deadAfterMs, newestRegistration }: Timing): boolean {
-  return findStartedAt >= newestRegistration.firstSeenAt + deadAfterMs;
+function hasSearchedLongEnough(timing: Timing, ms = timing.deadAfterMs): boolean {
+  return timing.findStartedAt >= timing.newestRegistration.firstSeenAt + ms;
 }
 
 /** The copy's `stamp`, but never 0, which voters would read as "no registration". */

@@ -47,6 +47,15 @@ describe('the step of a claim after a find', () => {
     expect(afterFind(silent(copyOf(7)), timing)).to.deep.equal({ type: 'findAgain' });
   });
 
+  it('is to search only briefly for a later copy if pledges protect its owner', () => {
+    const copy = copyOf(7, 5_000);
+    const pledged = { type: 'pledged', copy, silentSince: 0 } as const;
+    const timingAt = (ms: number) => ({ ...at(ms, 8), pledgedSearchMs: 100 });
+    expect(afterFind(pledged, timingAt(99))).to.deep.equal({ type: 'findAgain' });
+    expect(afterFind(pledged, timingAt(100))).to.deep.include({ dead: { stamp: 8, owner: copy } });
+    expect(afterFind({ type: 'none' }, timingAt(100))).to.deep.equal({ type: 'ballot', dead: { stamp: 8 } });
+  });
+
   it('counts a copy that finds miss as dead only after `deadAfterMs`', () => {
     expect(afterFind({ type: 'none' }, at(4_999))).to.deep.equal({ type: 'ballot', dead: { stamp: 0 } });
     expect(afterFind({ type: 'none' }, at(5_000))).to.deep.equal({ type: 'ballot', dead: { stamp: 7 } });
