@@ -18,7 +18,7 @@ export type BallotsDeps = MajorityBallotDeps &
   PacerDeps &
   VoteRequestsDeps & {
     readonly quorum: Pick<Quorum, 'isAlone'>;
-    readonly groupSize: Pick<GroupSize, 'isForming' | 'reachesQuorum' | 'reachesInformedQuorum'>;
+    readonly groupSize: Pick<GroupSize, 'isForming' | 'reachesQuorum'>;
     readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
     readonly unevenPartitions: Pick<UnevenPartitions, 'mayHideOwner'>;
     readonly reservations: Pick<Reservations, 'vote'> | undefined;
@@ -63,10 +63,9 @@ export class Ballots {
 
   async #obstacleToQuorum(): Promise<'noQuorum' | 'uneven' | undefined> {
     const { groupSize, groupTerms, unevenPartitions } = this.#deps;
-    // A claimant that cannot get pledges must not take the votes from one that can.
-    if (groupTerms?.doAllPledge) return (await groupSize.reachesQuorum()) ? undefined : 'noQuorum';
-    if (!(await groupSize.reachesInformedQuorum())) return 'noQuorum';
-    return (await unevenPartitions.mayHideOwner()) ? 'uneven' : undefined;
+    // With pledges too, since a claimant that cannot get them must not take the votes from one that can.
+    if (!(await groupSize.reachesQuorum())) return 'noQuorum';
+    return !groupTerms?.doAllPledge && (await unevenPartitions.mayHideOwner()) ? 'uneven' : undefined;
   }
 
   /** Asks the id's holders to reserve the id, without giving this node a chance to refuse. */

@@ -605,9 +605,12 @@ export class Contest {
         this.#whyUndecided = HOLDERS_ABSTAIN;
         return retryAfter(this.#pauseMs);
       case 'yield':
-      case 'retry':
+      case 'retry': {
         this.#whyUndecided = 'other hosts claim it, too';
-        return retryAfter(this.#backoff.after(outcome.type, ballotMs));
+        const youngMs = this.#pledgeWait?.pauseForRivalMs ?? 0;
+        if (youngMs > 0) this.keeps = 'none';
+        return retryAfter(Math.max(this.#backoff.after(outcome.type, ballotMs), youngMs));
+      }
     }
   }
 

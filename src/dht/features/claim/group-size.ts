@@ -34,7 +34,9 @@ export interface GroupSizeDeps extends CrowdingDeps {
   readonly quorum: Pick<Quorum, 'ping'>;
   readonly peers: { offerConnectedPeers(): void };
   readonly selfLookup: { runNow(): Promise<void> };
-  readonly groupTerms: Pick<GroupTerms, 'current' | 'hasPeerWithLargerQuorum' | 'onSeekingNodes'> | undefined;
+  readonly groupTerms:
+    | Pick<GroupTerms, 'current' | 'doAllPledge' | 'hasPeerWithLargerQuorum' | 'onSeekingNodes'>
+    | undefined;
 }
 
 /** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
@@ -143,22 +145,16 @@ export class GroupSize {
     return this.#whyBelowQuorum;
   }
 
-  /** As `reachesQuorum`, but without the nodes that are too new to have the copy of an owner. */
-  reachesInformedQuorum(): boolean | Promise<boolean> {
-    const { options, liveness } = this.#deps;
-    if (options.quorum === undefined) return true;
-    const mayMissOwner = liveness.recentlySilentNodes().length > 0;
-    return this.reachesQuorum(mayMissOwner ? options.runtime.now() - NEW_NODE_MS : Infinity);
-  }
-
   /** Whether as many nodes respond as the option `quorum` demands, including this one. Never rejects. */
-  reachesQuorum(metBy = Infinity): boolean | Promise<boolean> {
+  reachesQuorum(): boolean | Promise<boolean> {
     const { options, self, routing, liveness, quorum } = this.#deps;
     if (options.quorum === undefined) return true;
     const meeting = this.#meetNeighbours();
-    if (meeting !== undefined) return meeting.then(() => this.reachesQuorum(metBy));
+    if (meeting !== undefined) return meeting.then(() => this.reachesQuorum());
     const needed = this.#quorumInForce - this.#selfCount;
     this.meetMoreNodes(routing.size < needed);
+    const mayMissOwner = !this.#deps.groupTerms?.doAllPledge && liveness.recentlySilentNodes().length > 0;
+    const metBy = mayMissOwner ? options.runtime.now() - NEW_NODE_MS : Infinity;
     const isNew = ({ id }: EncodedContact) => (this.#addedAt.get(id) ?? -Infinity) > metBy;
     // A valid group has fewer than twice the quorum, but the table may still list as many former nodes.
     const nodes = routing.closest(self.contact.key, 4 * options.quorum).filter((node) => !isNew(node));

@@ -54,7 +54,7 @@ export type SilentHostsDeps = HostChecksDeps &
   Pick<NodeDeps, 'options' | 'routing'> & {
     readonly quorum: Pick<Quorum, 'reachesMajority' | 'pingTimeoutMs'>;
     readonly hostChecks: Pick<HostChecks, 'ask'>;
-    readonly groupSize: Pick<GroupSize, 'reachesInformedQuorum'>;
+    readonly groupSize: Pick<GroupSize, 'reachesQuorum'>;
     readonly roundTrip: { readonly pauseMs: number };
     readonly liveness: Pick<Liveness, 'recentlySilentNodes' | 'prolongQuarantine'>;
   };
@@ -377,10 +377,7 @@ export class SilentHosts {
    */
   async #reachesMajority(copy: HostCopy, silentNodes: readonly EncodedContact[] = []): Promise<boolean> {
     const { quorum, groupSize } = this.#deps;
-    const checks = [
-      quorum.reachesMajority(copy.contact.key, [], silentNodes),
-      groupSize.reachesInformedQuorum(),
-    ];
+    const checks = [quorum.reachesMajority(copy.contact.key, [], silentNodes), groupSize.reachesQuorum()];
     return !(await Promise.all(checks)).includes(false);
   }
 

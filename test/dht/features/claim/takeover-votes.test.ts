@@ -49,7 +49,7 @@ describe('TakeoverVotes', () => {
         routing: { verifyWaitingNodes() {}, lastIdAt() {}, closest: () => [] },
         client: { confirm: hang },
         quorum: { reachesMajority: hang },
-        groupSize: { reachesInformedQuorum: hang },
+        groupSize: { reachesQuorum: hang },
       } as never,
       { isPledged: () => false },
     );

@@ -73,15 +73,25 @@ export class PledgeWait {
     return this.#deps.options.runtime.now() > this.#ownersLeaseEnd;
   }
 
+  /** The pause of a young node that has met a rival, whatever their ranks. 0 for other nodes. */
+  get pauseForRivalMs(): number {
+    const { ledger, options } = this.#deps;
+    // The rival may be young too, so the two must not return in step.
+    return ledger?.isYoung ? headStartMsOf(this.#deps) * (0.5 + randomFraction(options.runtime) / 2) : 0;
+  }
+
   /** Waits for the pledges after a won ballot. */
   async afterBallot(signal: Abortable): Promise<AfterBallot> {
     const pledge = this.#pledge;
     const { options, roundTrip, ledger } = this.#deps;
-    // The losers of the ballot need a moment to give their pledges back.
-    const momentMs = Math.min(roundTrip.pauseMs, PLEDGES_WAIT_MS);
-    if (pledge.isGiven || (await abortable(pledge.isGivenWithin(momentMs), signal))) return 'given';
+    if (pledge.isGiven) return 'given';
     // Another claimant may get its pledges sooner, so it must get the votes too.
     const stepBack = (ms: number) => ({ pauseMs: Math.min(ms, times.reservedMs), keepsVotes: false });
+    const momentMs = Math.min(roundTrip.pauseMs, PLEDGES_WAIT_MS);
+    const endsInMs = ledger?.isYoung ? await abortable(pledge.refusalMsWithin(momentMs), signal) : 0;
+    if (endsInMs > 0 && endsInMs <= momentMs) return stepBack(endsInMs + headStartMsOf(this.#deps));
+    // The losers of the ballot need a moment to give their pledges back.
+    if (pledge.isGiven || (await abortable(pledge.isGivenWithin(momentMs), signal))) return 'given';
     if (pledge.book.youthMs > PLEDGES_WAIT_MS) return stepBack(pledge.book.youthMs - PLEDGES_WAIT_MS / 2);
     if (ledger?.isYoung && pledge.refusalMs > 0)
       return stepBack(pledge.refusalMs + headStartMsOf(this.#deps));
