@@ -14,7 +14,7 @@ export function readinessOf(engine: Engine, isClosed: boolean): Readiness {
     : {
         joining: whyJoining(engine),
         belowQuorum: engine.groupSize.checkQuorum(),
-        young: engine.ledger?.whyYoung(),
+        young: engine.self.isClientOnly ? engine.books?.whyGroupIsYoung() : engine.ledger?.whyYoung(),
       };
   const reasons = Object.entries(messages).flatMap(([name, message]) => (message ? { name, message } : []));
   return { isReady: reasons.length === 0, reasons } as Readiness;

@@ -17,7 +17,8 @@
 // * A process *knows* each node that has listened in its lifetime, until it is connected to the node while that closes, or to
 //   a later process at its address.
 // * A node is *old* once it has listened for the largest `maxLeaseMs` among the process and the nodes that it knows.
-// * The *quorum* is the process's own. If it knows twice as many nodes, it is the largest of theirs.
+// * The *quorum* is the process's own. It rises by half the number of known nodes with a larger one, unless the process has
+//   known for a `maxLeaseMs` that there are fewer than twice as many nodes. A client-only one counts from when it meets them.
 // * The *lease* is the longest `leaseMs` that a process has had so far.
 // * The time runs from when those nodes could last hear from an owner: from its crash, pause, cut, loss or release. So the
 //   rest of the old lease is part of it.

@@ -13,11 +13,14 @@ export class Outlook {
   readonly #oldSince = new Map<Host, number>();
   #quorum: number;
   #quorumFellAt = 0;
+  /** Since when the process has known that the group fits its own quorum. */
+  #fitsSince: number;
 
   constructor(scene: ProvedScene, host: Host) {
     this.#scene = scene;
     this.#host = host;
     this.#quorum = host.quorum;
+    this.#fitsSince = host.startedAt;
   }
 
   update(): void {
@@ -26,7 +29,10 @@ export class Outlook {
     const known = [this.#host, ...this.#known];
     const maxLeaseMs = Math.max(...known.map((node) => node.maxLeaseMs));
     const mayHaveGrown = this.#known.size >= 2 * this.#host.quorum;
-    const quorum = mayHaveGrown ? Math.max(...known.map((node) => node.quorum)) : this.#host.quorum;
+    const larger = known.map((node) => node.quorum).filter((one) => one > this.#host.quorum);
+    if (mayHaveGrown || (this.#host.isClientOnly && larger.length === 0)) this.#fitsSince = now;
+    const raisedBy = now - this.#fitsSince <= maxLeaseMs ? Math.ceil(larger.length / 2) : 0;
+    const quorum = Math.min(this.#host.quorum + raisedBy, Math.max(this.#host.quorum, ...larger));
     if (quorum < this.#quorum) this.#quorumFellAt = now;
     this.#quorum = quorum;
     const responding = reach.isHealthy(this.#host)

@@ -199,6 +199,24 @@ describe('a client-only node with a quorum', () => {
       expect(await reasonsAfter(3_000)).to.deep.equal([]);
     }));
 
+  it('is not ready in a cold start until a quorum is old, and stays ready when the nodes restart', () =>
+    new SimulatedGroup(1, { quorum: 2, maxLeaseMs: LEASE_MS }).run(async (group) => {
+      await group.startMany(3);
+      const node = await group.start('host', SEEDS, CLIENT);
+      const readyAfter = (ms: number) => group.runtime.sleep(ms).then(() => node.readiness().isReady);
+      expect([await readyAfter(1_000), await readyAfter(3_000), await readyAfter(1_500)]).to.deep.equal([
+        false,
+        false,
+        true,
+      ]);
+      for (const host of SEEDS) {
+        await group.take(host).close();
+        await group.start(host, SEEDS);
+        await readyAfter(1_000);
+      }
+      expect(await readyAfter(1_000)).to.equal(true);
+    }));
+
   it('keeps its claim while all nodes are replaced at new addresses', () =>
     inGroup(3, 2, async (group) => {
       await group.start('host', SEEDS, CLIENT);

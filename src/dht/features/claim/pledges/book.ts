@@ -108,14 +108,14 @@ export class Book {
     return Math.max(0, (times[this.terms.quorum - 1] ?? Infinity) - this.#deps.elapsed.now());
   }
 
-  /** For how long fewer nodes than a quorum are old enough for a new claim. 0 until that many have responded. */
-  get youthMs(): number {
+  /** For how long fewer nodes than a quorum are old enough for a new claim. `undefined` until that many have responded. */
+  get youthMs(): number | undefined {
     const { quorum, maxLeaseMs } = this.terms;
     const times = this.#keepers.all.flatMap(({ receipt, hasFailed }) =>
       receipt && !hasFailed ? receipt.receivedAt + maxLeaseMs - receipt.listenedMs : [],
     );
-    const oldAt = times.sort((a, b) => (a < b ? -1 : 1))[quorum - 1] ?? NEVER;
-    return Math.max(0, oldAt - this.#deps.elapsed.now());
+    const oldAt = times.sort((a, b) => (a < b ? -1 : 1))[quorum - 1];
+    return oldAt === undefined ? undefined : Math.max(0, oldAt - this.#deps.elapsed.now());
   }
 
   /** Keeps asking for the wanted name, until `isDone` holds after a receipt, or for this long. */

@@ -9,11 +9,15 @@ import { keyOfTerms, type LeaseTerms } from '../lease-terms.js';
 import { Book, type BookDeps } from './book.js';
 import { Pledge } from './pledge.js';
 import { letStandbysGoFirst, type PledgeWaitDeps } from './pledge-wait.js';
+import { NEVER, type Terms } from './rules.js';
 
 export class Books {
   readonly #deps: BookDeps & PledgeWaitDeps;
   // One entry for each lease of the claims since the last `dropEmpty`.
   readonly #byTerms = new Map<number, Book>();
+  /** It stays empty. Its receipts tell the age of the nodes. */
+  #ageBook: Book | undefined;
+  #hasSeenOldQuorum = false;
 
   constructor(deps: BookDeps & PledgeWaitDeps) {
     this.#deps = deps;
@@ -40,6 +44,23 @@ export class Books {
 
   pledgeFor(contact: EncodedContact, terms: LeaseTerms): Pledge {
     return new Pledge(this.of(terms), contact);
+  }
+
+  /**
+   * For the readiness of a client-only host: says that it cannot win a claim yet, until it has once seen a quorum of old
+   * nodes. Later it stays ready, because young nodes renew its leases.
+   */
+  whyGroupIsYoung(): string | undefined {
+    const { quorum, maxLeaseMs } = this.#deps.groupTerms?.current as Terms;
+    const ownsNames = () => [...this.#byTerms.values()].some(({ start }) => start > NEVER);
+    this.#hasSeenOldQuorum ||= this.#ageBook?.youthMs === 0 || ownsNames();
+    if (this.#hasSeenOldQuorum) {
+      this.#ageBook = undefined;
+      return undefined;
+    }
+    this.#ageBook ??= new Book(this.#deps, { leaseMs: limits.claimLeaseLeastMs, isResumable: false });
+    this.#ageBook.renew('all');
+    return `no claim can win until quorum: ${quorum} nodes have listened for maxLeaseMs: ${maxLeaseMs}, and have said so`;
   }
 
   /** See `letStandbysGoFirst`. */

@@ -92,7 +92,8 @@ export class PledgeWait {
     if (endsInMs > 0 && endsInMs <= momentMs) return stepBack(endsInMs + headStartMsOf(this.#deps));
     // The losers of the ballot need a moment to give their pledges back.
     if (pledge.isGiven || (await abortable(pledge.isGivenWithin(momentMs), signal))) return 'given';
-    if (pledge.book.youthMs > PLEDGES_WAIT_MS) return stepBack(pledge.book.youthMs - PLEDGES_WAIT_MS / 2);
+    const { youthMs = 0 } = pledge.book;
+    if (youthMs > PLEDGES_WAIT_MS) return stepBack(youthMs - PLEDGES_WAIT_MS / 2);
     if (ledger?.isYoung && pledge.refusalMs > 0)
       return stepBack(pledge.refusalMs + headStartMsOf(this.#deps));
     if (await abortable(pledge.isGivenWithin(PLEDGES_WAIT_MS - momentMs), signal)) return 'given';
