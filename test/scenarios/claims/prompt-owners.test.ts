@@ -184,6 +184,15 @@ describe('a client-only node with a quorum', () => {
       expect(await group.msOf(claimAt(group, 'script'))).to.be.below(300);
     }));
 
+  for (const vanished of SEEDS)
+    it(`does not wait for a dial to ${vanished}, which has vanished, before it announces a claim`, () =>
+      inGroup(3, 2, async (group) => {
+        await group.start('host', SEEDS, CLIENT);
+        await group.runtime.sleep(80_000);
+        group.kill(vanished, { silent: true });
+        expect(await group.msOf(claimAt(group, 'host'))).to.be.below(3_000);
+      }));
+
   it('is ready only while it reaches that many nodes', () =>
     inGroup(3, 2, async (group) => {
       const node = await group.start('host', ['node-0'], CLIENT);
@@ -212,9 +221,8 @@ describe('a client-only node with a quorum', () => {
       for (const host of SEEDS) {
         await group.take(host).close();
         await group.start(host, SEEDS);
-        await readyAfter(1_000);
+        for (let ms = 0; ms < LEASE_MS; ms += 1_000) expect(await readyAfter(1_000), host).to.equal(true);
       }
-      expect(await readyAfter(1_000)).to.equal(true);
     }));
 
   it('keeps its claim while all nodes are replaced at new addresses', () =>

@@ -8,6 +8,7 @@ import { limits } from '../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { addressesOf, addressKey } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Session } from '../../../net/session/session.js';
@@ -51,6 +52,8 @@ const RESTART_WINDOW_MS = 30_000;
  * is short, because the closing relay is waiting for our response.
  */
 const FORMER_RELAY_WAIT_MS = 250;
+/** Once the first relay has responded, a registration waits only this long for the others. A dial can hang for seconds. */
+const OTHER_RELAYS_WAIT_MS = 250;
 
 export class Relays {
   readonly #deps: RelaysDeps;
@@ -66,6 +69,8 @@ export class Relays {
   /** Await this to know that the last published relay addresses have been announced to the holders. */
   #lastAnnounce: unknown;
   #runningCheck: Promise<void> | undefined;
+  /** Set while a registration waits for the first relays. */
+  #firstRelays: Resolvers<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
   #publishedAt = Number.NEGATIVE_INFINITY;
   #alarm: Alarm | undefined;
@@ -103,7 +108,9 @@ export class Relays {
   async ensureRelays(): Promise<void> {
     if (this.#isClosed || this.#addresses.length > 0) return;
     await this.#deps.meetNeighbours();
-    await this.#checkNow();
+    this.#firstRelays ??= withResolvers();
+    await Promise.race([this.#checkNow(), this.#firstRelays.promise]);
+    this.#firstRelays = undefined;
   }
 
   /** Called when a node enters the routing table. It may serve as a relay, even if it has failed before. */
@@ -231,10 +238,18 @@ export class Relays {
     }
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, reconnectedAt: Number.NEGATIVE_INFINITY });
+    if (this.#firstRelays !== undefined && this.size === 1)
+      this.#deps.alarms.after(OTHER_RELAYS_WAIT_MS, () => this.#goOnWithFirstRelays());
     // A relay that we dropped earlier may still be in our addresses, but may have lost its routes to us. So we
     // send it our registrations again.
     const isReturningRelay = this.#addresses.some(({ via }) => via === contact.id);
     if (isReturningRelay) await this.#deps.announceAll(contact);
+  }
+
+  #goOnWithFirstRelays(): void {
+    if (this.#firstRelays === undefined || this.size === 0) return;
+    this.#updateAddresses();
+    this.#firstRelays.resolve();
   }
 
   /** The session over which the node answers a ping, if it does. */

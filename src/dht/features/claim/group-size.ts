@@ -138,7 +138,8 @@ export class GroupSize {
     if (options.quorum === undefined) return undefined;
     const needed = this.#quorumInForce - this.#selfCount;
     void this.#meetNeighbours();
-    this.meetMoreNodes(routing.size < needed);
+    // Otherwise a rolling deploy would leave a client-only node with ever fewer.
+    this.meetMoreNodes(this.#knownCount < 2 * options.quorum - 1);
     if (needed > 0)
       for (const node of routing.closest(self.contact.key, needed))
         if (liveness.reachedAt(node) < options.runtime.now() - QUIET_MS) void quorum.ping(node);

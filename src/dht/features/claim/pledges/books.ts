@@ -9,7 +9,7 @@ import { keyOfTerms, type LeaseTerms } from '../lease-terms.js';
 import { Book, type BookDeps } from './book.js';
 import { Pledge } from './pledge.js';
 import { letStandbysGoFirst, type PledgeWaitDeps } from './pledge-wait.js';
-import { NEVER, type Terms } from './rules.js';
+import { NEVER } from './rules.js';
 
 export class Books {
   readonly #deps: BookDeps & PledgeWaitDeps;
@@ -51,7 +51,6 @@ export class Books {
    * nodes. Later it stays ready, because young nodes renew its leases.
    */
   whyGroupIsYoung(): string | undefined {
-    const { quorum, maxLeaseMs } = this.#deps.groupTerms?.current as Terms;
     const ownsNames = () => [...this.#byTerms.values()].some(({ start }) => start > NEVER);
     this.#hasSeenOldQuorum ||= this.#ageBook?.youthMs === 0 || ownsNames();
     if (this.#hasSeenOldQuorum) {
@@ -59,7 +58,9 @@ export class Books {
       return undefined;
     }
     this.#ageBook ??= new Book(this.#deps, { leaseMs: limits.claimLeaseLeastMs, isResumable: false });
-    this.#ageBook.renew('all');
+    // A client-only node may have to meet the others first.
+    void Promise.resolve(this.#deps.groupSize.reachesQuorum()).then(() => this.#ageBook?.renew('all'));
+    const { quorum, maxLeaseMs } = this.#ageBook.terms;
     return `no claim can win until quorum: ${quorum} nodes have listened for maxLeaseMs: ${maxLeaseMs}, and have said so`;
   }
 

@@ -11,7 +11,7 @@ import { Keeper, type KeeperDeps } from './keeper.js';
 
 export interface KeepersDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {
   readonly liveness: Pick<Liveness, 'recentlySilentNodes'>;
-  readonly groupSize: Pick<GroupSize, 'meetMoreNodes'>;
+  readonly groupSize: Pick<GroupSize, 'meetMoreNodes' | 'reachesQuorum'>;
 }
 
 const SPARES = 2;
