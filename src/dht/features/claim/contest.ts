@@ -139,6 +139,8 @@ export class Contest {
   #deniedCopy: HostCopy | undefined;
   /** A registration that voters have reported, but that a takeover with pledges has stopped searching for. */
   #ignoredStamp = NO_STAMP;
+  /** Set while the first in rank repeats its ballot. A find in between would outlast the pauses of its rivals. */
+  #ballotToRepeat: DeadOwner | undefined;
   #hasTriedTakeOver = false;
   #hasAwaitedOtherFind = false;
   #whyUndecided: string | Pledge = 'the holders have not answered yet';
@@ -235,6 +237,9 @@ export class Contest {
    * and then loses, runs a ballot, waits for the host, or finds again after a pause.
    */
   async #runRound(hasOtherTransports: boolean): Promise<RoundResult> {
+    const repeated = this.#ballotToRepeat;
+    this.#ballotToRepeat = undefined;
+    if (repeated !== undefined && this.#deps.groupTerms?.doAllPledge) return this.#runBallot(repeated);
     const knownStep = hasOtherTransports
       ? undefined
       : (this.#stepForKnownSuccessor() ?? this.#stepForKnownSilentOwner());
@@ -552,6 +557,7 @@ export class Contest {
     const mayTrustVoters = isPledged || this.#backoff.splits < SPLITS_WITHOUT_FIND;
     const isSplit = (outcome.type === 'yield' || outcome.type === 'retry') && mayTrustVoters;
     this.#hasTriedTakeOver ||= isTakeOver && !isSplit && !(isPledged && outcome.type === 'granted');
+    if (outcome.type === 'retry') this.#ballotToRepeat = dead;
     // Keep our reservations if we have won or will retry shortly. Otherwise voters may give them to others.
     this.keeps = ['granted', 'retry', 'changing'].includes(outcome.type) ? 'all' : 'none';
     if (outcome.type !== 'granted') return this.#retryAfterFailedBallot(outcome, tookMs);
