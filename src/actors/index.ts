@@ -113,6 +113,11 @@ export function actors<Actor, Data extends object = object>(
     const reasons: ActorsReadiness['reasons'][number][] = [...node.readiness().reasons];
     const { problem } = reachability;
     if (problem !== undefined) reasons.push({ name: 'unreachable', message: problem });
+    const longestMs = view.longestPledgeMs();
+    if (settings.leaseMs > longestMs) {
+      const message = `the nodes refuse a lease of ${settings.leaseMs} ms: first raise their maxLeaseMs of ${longestMs}`;
+      reasons.push({ name: 'leaseRefused', message });
+    }
     if (drained !== undefined)
       reasons.push({ name: 'draining', message: 'this host is draining, or has drained' });
     return { isReady: reasons.length === 0, reasons };

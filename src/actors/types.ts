@@ -87,7 +87,9 @@ export interface ActorCounters {
 }
 
 /** The reasons of the node, and those of this kind of actor. */
-export type ActorsReadiness = Readiness<Readiness['reasons'][number]['name'] | 'unreachable' | 'draining'>;
+export type ActorsReadiness = Readiness<
+  Readiness['reasons'][number]['name'] | 'unreachable' | 'leaseRefused' | 'draining'
+>;
 
 /** An `IncomingMessage` of `node:http`. */
 export interface HttpRequest {

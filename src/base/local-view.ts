@@ -53,6 +53,8 @@ export interface LocalView {
   isSilentOrGone(node: Contact): boolean;
   /** The node's option, if its claims are at the proved level. */
   readonly maxLeaseMs: number | undefined;
+  /** The other nodes refuse a longer lease. Infinite unless that is known. */
+  longestPledgeMs(): number;
   /** The timeout of a request, learned from the round trips to all peers. */
   readonly requestTimeoutMs: number;
   /** Whether a simulated network has crashed the node's host. */

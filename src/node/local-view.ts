@@ -16,6 +16,7 @@ export function localViewOfEngine(engine: Engine): LocalView {
     reports: engine.reports,
     alarms: engine.alarms,
     maxLeaseMs: options.maxLeaseMs,
+    longestPledgeMs: () => engine.groupTerms?.longestPledgeMs ?? Infinity,
     register: (contact) => engine.registrar.register(contact, {}, 'internal'),
     unregister: (id) => engine.registrar.unregister(id, {}, 'internal'),
     registerStrictly: (contact, call) => engine.registrar.register(contact, call, 'strict'),

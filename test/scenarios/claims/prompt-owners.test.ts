@@ -225,6 +225,18 @@ describe('a client-only node with a quorum', () => {
       }
     }));
 
+  it('is no ready host of actors whose lease the nodes refuse', () =>
+    inGroup(3, 2, async (group) => {
+      const node = await group.start('host', SEEDS, { ...CLIENT, maxLeaseMs: 6_000 });
+      const kinds = [LEASE_MS, 6_000].map((leaseMs) =>
+        actors(node, { prefix: `${leaseMs}/`, leaseMs, activate: () => ({}) }),
+      );
+      const reasons = () => kinds.map((kind) => kind.readiness().reasons.map(({ name }) => name));
+      reasons();
+      await group.runtime.sleep(1_000);
+      expect(reasons()).to.deep.equal([[], ['leaseRefused']]);
+    }));
+
   it('keeps its claim while all nodes are replaced at new addresses', () =>
     inGroup(3, 2, async (group) => {
       await group.start('host', SEEDS, CLIENT);

@@ -58,6 +58,13 @@ export class GroupTerms {
     return this.#differing.size === 0 || this.#differingPeers().every(({ maxLeaseMs }) => maxLeaseMs > 0);
   }
 
+  /** The longest lease that the nodes pledge. They follow the `maxLeaseMs` of a listening peer, but not of a client-only one. */
+  get longestPledgeMs(): number {
+    const peers = this.#differing.size === 0 ? [] : this.#differingPeers();
+    const doAllDiffer = this.#deps.self.isClientOnly && peers.length > 0 && peers.length === this.#met.size;
+    return doAllDiffer ? Math.max(...peers.map(({ maxLeaseMs }) => maxLeaseMs || Infinity)) : Infinity;
+  }
+
   get hasPeerWithLargerQuorum(): boolean {
     return this.#differing.size > 0 && this.#differingPeers().some(({ quorum }) => quorum > this.#own.quorum);
   }
