@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import { keyOfId } from '../../src/base/id/key.js';
 import { limits } from '../../src/base/limits.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
 import { CLOCK_RATIO } from '../../src/base/runtime/elapsed-clock.js';
 import { NO_EDITION, tokenOf } from '../../src/base/wire/pledge-parts.js';
 import { Ledger } from '../../src/dht/features/claim/pledges/ledger.js';
@@ -82,7 +83,11 @@ describe('Ledger', () => {
 
   /** A new ledger. `apply` sends it a request of the model, and compares its response with the model's next state. */
   function startLedger(runtime: VirtualRuntime) {
-    const deps = { options: { runtime, heldBytes: limits.heldBytes }, reports: { raise: () => false } };
+    const deps = {
+      options: { runtime, heldBytes: limits.heldBytes },
+      reports: { raise: () => false },
+      alarms: new Alarms(runtime),
+    };
     const ledger = new Ledger(deps, { current: { quorum: 2, maxLeaseMs: MAX_LEASE } });
     const editions: [number, number] = [NO_EDITION, NO_EDITION];
     let lastNumber = 0;

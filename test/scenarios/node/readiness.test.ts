@@ -62,30 +62,44 @@ describe('the readiness of a node', () => {
       expect(await probeFor(60)).to.deep.equal([]);
     }));
 
-  it('waits for maxLeaseMs, unless the node is client-only', () =>
+  it('waits for maxLeaseMs, and at a client-only node for a quorum that is so old', () =>
     new SimulatedGroup(1, PROVED).run(async (group) => {
       await group.startMany(2);
-      expect(reasonsOf(group.get('node-1'))).to.deep.equal(['young']);
-      expect(reasonsOf(await group.start('client', ['node-0'], { listen: false }))).to.deep.equal([]);
-      await group.runtime.sleep(5_000);
-      expect(reasonsOf(group.get('node-1'))).to.deep.equal([]);
+      const client = await group.start('client', ['node-0'], { listen: false });
+      const probe = async () => {
+        client.readiness();
+        await group.runtime.sleep(1_000);
+        return [group.get('node-1'), client].map(reasonsOf);
+      };
+      expect(await probe()).to.deep.equal([['young'], ['young']]);
+      await group.runtime.sleep(4_000);
+      expect(await probe()).to.deep.equal([[], []]);
     }));
 
   for (const [reason, terms, inForce] of [
     ['belowQuorum', { quorum: 4 }, 'quorum: 3'],
     ['young', { maxLeaseMs: 600_000 }, 'maxLeaseMs: 600000'],
   ] as const)
-    it(`says so when a peer has put ${inForce} in force`, () =>
+    it(`says so when a peer has put ${inForce} in force at a new node`, () =>
+      new SimulatedGroup(1, PROVED).run(async (group) => {
+        await group.start('mistyped', [], terms);
+        const node = await group.start('new', ['mistyped']);
+        await group.runtime.sleep(1_000);
+        const { reasons } = node.readiness();
+        expect(reasons.find(({ name }) => name === reason)?.message).to.include(
+          `${inForce} (raised by a peer)`,
+        );
+      }));
+
+  for (const terms of [{ quorum: 4 }, { maxLeaseMs: 600_000 }])
+    it(`stays although a peer with ${JSON.stringify(terms)} has joined and crashed`, () =>
       new SimulatedGroup(1, PROVED).run(async (group) => {
         await group.startMany(2);
         await group.runtime.sleep(6_000);
-        const node = group.get('node-0');
-        expect(reasonsOf(node)).to.deep.equal([]);
-        await group.start('strict', ['node-0'], terms);
+        await group.start('mistyped', ['node-0'], terms);
         await group.runtime.sleep(1_000);
-        group.kill('strict');
+        group.kill('mistyped');
         await group.runtime.sleep(40_000);
-        expect(reasonsOf(node)).to.deep.equal([reason]);
-        expect(node.readiness().reasons[0]?.message).to.include(`${inForce} (raised by a peer)`);
+        expect(reasonsOf(group.get('node-0'))).to.deep.equal([]);
       }));
 });

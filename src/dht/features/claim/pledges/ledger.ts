@@ -9,6 +9,7 @@ import { DisgoverError } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import type { Key } from '../../../../base/id/key.js';
 import { limits } from '../../../../base/limits.js';
+import type { Alarms } from '../../../../base/runtime/alarms.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { BookChanges, Pledged, Token } from '../../../../base/wire/messages.js';
@@ -22,6 +23,7 @@ export interface LedgerDeps {
     readonly maxLeaseMs?: number | undefined;
   };
   readonly reports: Pick<Reporter, 'raise'>;
+  readonly alarms: Pick<Alarms, 'after'>;
 }
 
 /** What the books of one node id take up. */
@@ -87,6 +89,8 @@ export class Ledger {
       level: 'info',
       lasts: () => this.isYoung,
     });
+    // Comes of age even if nobody asks, before a peer can raise `maxLeaseMs`.
+    deps.alarms.after(terms.current.maxLeaseMs + 1, () => this.isYoung);
   }
 
   get #now(): number {
