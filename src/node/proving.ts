@@ -2,7 +2,6 @@
 
 import type { BookDeps } from '../dht/features/claim/pledges/book.js';
 import { Books } from '../dht/features/claim/pledges/books.js';
-import type { PledgeWaitDeps } from '../dht/features/claim/pledges/pledge-wait.js';
 import { GroupTerms, type GroupTermsDeps } from '../dht/features/claim/pledges/terms.js';
 
 export interface ProvingParts {
@@ -12,7 +11,7 @@ export interface ProvingParts {
 
 /** Adds the parts to the engine. A listening node also gets a ledger, from `serving.ts`. */
 export async function usePledges(
-  engine: BookDeps & PledgeWaitDeps & GroupTermsDeps & ProvingParts,
+  engine: BookDeps & GroupTermsDeps & ProvingParts,
 ): Promise<void> {
   engine.groupTerms = new GroupTerms(engine);
   engine.books = new Books(engine);

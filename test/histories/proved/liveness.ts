@@ -18,6 +18,7 @@ export class Liveness {
   readonly #latest = new Map<string, Tenure>();
   readonly #outOfTurn = new Set<Tenure>();
   readonly #registrations = new Set<Pick<Tenure, 'host' | 'job'>>();
+  readonly #registeredAt = new Map<string, number>();
   /** The jobs that have been reported, until they have an owner again. */
   readonly #late = new Set<string>();
   #longestLeaseMs = 0;
@@ -44,18 +45,23 @@ export class Liveness {
     if (this.#late.delete(job))
       this.#scene.note(host, `ends a wait of ${Math.round(waitedMs)} ms for ${job}`);
     this.#latest.set(job, tenure);
+    for (const one of this.#registrations)
+      if (one.job === job && one.host.state === 'exited') this.#registrations.delete(one);
     if (!this.#outOfTurn.has(tenure)) this.#noteHeard(job, host);
   }
 
   onRegister(host: Host, job: string): () => void {
     const registration = { host, job };
     this.#registrations.add(registration);
+    this.#registeredAt.set(job, this.#scene.now);
     return () => this.#registrations.delete(registration);
   }
 
   /** Whether rule 6 forbids that the owner loses its claim now. */
   mustKeep({ host, job, wonAt }: Tenure): boolean {
-    if (this.#registrantsOf(job).length > 0) return false;
+    // A registration can end the claim although its process has just crashed.
+    const registeredAt = this.#registeredAt.get(job) ?? -Infinity;
+    if (this.#registrantsOf(job).length > 0 || this.#scene.now < registeredAt + MARGIN_MS) return false;
     this.#updateOutlooks();
     const since = this.#outlooks.get(host)?.quorumSince ?? Infinity;
     return since <= Math.max(wonAt, this.#scene.now - host.leaseMs - MARGIN_MS);
@@ -77,6 +83,8 @@ export class Liveness {
       if (this.#outOfTurn.has(tenure) && this.#isYoung(tenure.host)) return;
       this.#noteHeard(job, tenure.host);
     }
+    const isLeftOver = (one: Pick<Tenure, 'host' | 'job'>) => one.job === job && one.host.state === 'exited';
+    if ([...this.#registrations].some(isLeftOver)) return;
     const wait = this.#longestWaitFor(job);
     if (wait === undefined || wait.ms <= this.#longestLeaseMs + MARGIN_MS || this.#late.has(job)) return;
     this.#late.add(job);

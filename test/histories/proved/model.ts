@@ -22,7 +22,8 @@
 // * The *lease* is the longest `leaseMs` that a process has had so far.
 // * The time runs from when those nodes could last hear from an owner: from its crash, pause, cut, loss or release. So the
 //   rest of the old lease is part of it.
-// * `register` of a job's name outranks claims by design. So it counts as an owner, and may end a claim.
+// * `register` of a job's name outranks claims by design. So it counts as an owner, and may end a claim. If its process
+//   crashes, pledges do not say when it may be replaced, so only rule 2 applies until the job has an owner again.
 // * A young node that takes its predecessor's job from a standby does not start the time anew, unless it lives to be old.
 //
 // `stillOwns()` never becomes true again, so rule 1 needs no sampling. It is enough to ask the earlier owners at each win,

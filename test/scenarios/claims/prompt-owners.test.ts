@@ -109,14 +109,70 @@ describe('the name of a crashed owner', () => {
         expect(wins.map((claim) => claim.stillOwns())).to.deep.equal([true]);
         expect(wins[0]?.contact.data).to.not.equal('node-4');
       }));
+
+  it('goes to an older process, although a new one asks first when the pledges have just ended', () =>
+    inGroup(3, 2, async (group) => {
+      await group.start('owner', SEEDS, CLIENT);
+      await claimAt(group, 'owner');
+      group.kill('owner');
+      await group.runtime.sleep(LEASE_MS - 500);
+      await group.start('new', SEEDS, CLIENT);
+      await group.runtime.sleep(600);
+      const early = claimAt(group, 'new');
+      await group.runtime.sleep(500);
+      expect((await claimAt(group, 'node-0')).isMine).to.equal(true);
+      expect((await early).isMine).to.equal(false);
+    }));
+});
+
+describe('a free name', () => {
+  for (const seed of [1, 2, 3])
+    it(`goes to one of 20 hosts that claim it at once, and all know that within a second (seed ${seed}) @slow`, () =>
+      inGroup(
+        3,
+        2,
+        async (group) => {
+          const hosts = Array.from({ length: 20 }, (_, i) => `host-${i}`);
+          for (const host of hosts) await group.start(host, SEEDS, CLIENT);
+          const claims = Promise.all(hosts.map((host) => claimAt(group, host)));
+          expect(await group.msOf(claims)).to.be.below(1_000);
+          expect((await claims).filter(({ isMine }) => isMine)).to.have.length(1);
+        },
+        seed,
+      ));
+
+  it('goes to only one of two rivals, also if one of them has no pledges', () =>
+    inGroup(3, 2, async (group) => {
+      await group.start('proved', SEEDS, CLIENT);
+      await group.start('unproved', SEEDS, { ...CLIENT, maxLeaseMs: undefined } as unknown as StartOptions);
+      for (let leadMs = 0; leadMs < 60; leadMs += 2) {
+        const claim = (host: string) => group.get(host).claim({ name: `job ${leadMs}` });
+        const claims = [claim('unproved'), group.runtime.sleep(leadMs).then(() => claim('proved'))];
+        const results = await Promise.all(claims);
+        await group.runtime.sleep(500);
+        expect(
+          results.filter(({ isMine }) => isMine),
+          `after ${leadMs} ms`,
+        ).to.have.length(1);
+      }
+    }));
+
+  it('is claimed within two seconds while its other holders are cut off', () =>
+    new SimulatedGroup(1, { quorum: 3, maxLeaseMs: LEASE_MS, replicas: 2 }).run(async (group) => {
+      await group.startMany(5);
+      await group.runtime.sleep(LEASE_MS + 1_000);
+      group.cutOff(['node-3', 'node-4']);
+      const claims = Array.from({ length: 30 }, (_, i) => group.get('node-0').claim({ name: `job ${i}` }));
+      expect(await group.msOf(Promise.all(claims))).to.be.below(2_000);
+    }));
 });
 
 describe('a young standby', () => {
-  it('gets a name that no other host wants', () =>
+  it('gets a name that no other host wants at once', () =>
     inGroup(3, 2, async (group) => {
       await group.take('node-2').close();
       await group.start('node-2', SEEDS);
-      expect(await group.msOf(claimAt(group, 'node-2', { wait: true }))).to.be.below(2_000);
+      expect(await group.msOf(claimAt(group, 'node-2', { wait: true }))).to.be.below(500);
     }));
 });
 

@@ -55,6 +55,7 @@ export class Acquisition {
   // The latest receipt from each node. Only nodes that were sent the announce have an entry.
   readonly #receipts = new Map<ContactId, Receipt>();
   readonly #storedByHalf = withResolvers<void>();
+  readonly #refused = withResolvers<void>();
 
   constructor(deps: AcquisitionDeps, win: Win | undefined) {
     this.#deps = deps;
@@ -75,6 +76,11 @@ export class Acquisition {
     if (this.#countReceipts('stored') >= holderCount / 2) this.#storedByHalf.resolve();
   }
 
+  refuse(code: FaultCode): void {
+    this.refusal = code;
+    this.#refused.resolve();
+  }
+
   /** Resolves to whether the announce made this node the owner. @throws the announce's error, unless transient. */
   async isOwnerAfter(
     announce: Promise<unknown>,
@@ -88,7 +94,7 @@ export class Acquisition {
     for (const pauseMs of RETRY_PAUSES_MS) {
       if (!this.#shouldRepeatAnnounce(lost)) break;
       registrar.triggers.onDeferred(id);
-      await Promise.race([this.#storedByHalf.promise, alarms.sleep(pauseMs)]);
+      await Promise.race([this.#storedByHalf.promise, this.#refused.promise, alarms.sleep(pauseMs)]);
     }
     // If no holder has responded, or most may still drop our contact, we cannot count on other claimants being
     // kept out.

@@ -6,8 +6,8 @@
 // Reservations are not handed to new holders. So a ballot is granted only if its voters are still the closest nodes
 // that the claimant knows when it ends. Otherwise a rival could win at nodes that have joined meanwhile.
 //
-// This ballot ignores the voters that do not respond, which is enough where pledges decide. A best-effort claim needs a
-// `MajorityBallot`.
+// Where pledges decide, a ballot only has to show whether the id is taken. So this one ignores the voters that do not respond,
+// and the reservations of rivals. A best-effort claim needs a `MajorityBallot`.
 
 import { closestOf } from '../../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
@@ -57,17 +57,20 @@ export type BallotOutcome =
 /** `again`: a missing answer has arrived during the count. */
 export type Count = Exclude<Tally, 'needsQuorum'> | 'again';
 
+export type Refusal = 'taken' | 'yield' | 'retry';
+
 /** With fewer voters, one dead owner among them would leave no majority. */
 const MIN_VOTERS = 3;
 /** A ballot needs another round whenever new voters turn up, or a voter has left and is replaced. */
 const MAX_ROUNDS = 8;
-/** A single one of these votes decides the ballot. */
-const REFUSALS_BY_PRECEDENCE = ['taken', 'yield', 'retry'] as const;
 
 export const isAmong = (nodes: readonly EncodedContact[], { id }: EncodedContact) =>
   nodes.some((node) => node.id === id);
 
 export class Ballot {
+  /** A single one of these votes decides the ballot. The first has the highest precedence. */
+  static readonly refusals: readonly Refusal[] = ['taken'];
+  protected readonly ignoresSilentNodes: boolean = true;
   readonly #deps: BallotDeps;
   readonly #shared: SharedRequests;
   readonly #id: ContactId;
@@ -113,8 +116,9 @@ export class Ballot {
       if (!this.#hasAskedAll(voters)) {
         onAsking?.();
         await abortable(this.#askNewVoters(voters), signal);
-        const refusal = refusalAmong(this.#answers.values());
+        const refusal = this.#refusalAmong(this.#answers.values());
         if (refusal !== undefined) return refusal;
+        if (this.#turnsToSpares) this.#votersToAsk = this.#candidates.length;
         this.#widenIfVotersLackCopies();
         continue;
       }
@@ -122,7 +126,7 @@ export class Ballot {
       const counting = this.count(voters, signal);
       const count = counting instanceof Promise ? await counting : counting;
       // A slow voter may have refused meanwhile.
-      const lateRefusal = refusalAmong(this.#answers.values());
+      const lateRefusal = this.#refusalAmong(this.#answers.values());
       if (lateRefusal !== undefined) return lateRefusal;
       if (count === 'again' || (count === 'granted' && this.#addNewVotersFromTable())) continue;
       return count === 'granted' ? { type: count, holders: this.holdersToAwait(holders) } : { type: count };
@@ -142,7 +146,16 @@ export class Ballot {
 
   /** Whether so many have responded that the others get only one more request timeout. */
   protected haveEnoughResponded(pendingCount: number, voterCount: number): boolean {
-    return pendingCount < voterCount;
+    return pendingCount < voterCount || this.#turnsToSpares;
+  }
+
+  /** Whether the next closest nodes vote unless a voter responds in time. They will be the holders if none ever does. */
+  get #turnsToSpares(): boolean {
+    return (
+      this.ignoresSilentNodes &&
+      this.#candidates.length > this.#votersToAsk &&
+      this.#receivedVotes().length === 0
+    );
   }
 
   /** The holders at which the winner's announce begins. */
@@ -180,7 +193,7 @@ export class Ballot {
     const { items } = await findClosestNodes(lookupRunner, this.#target, candidateCount, {
       signal,
       // In a small group, any response lists everyone, so a slow node is not worth more than a dial and a request.
-      ...(lookupRunner.knowsGroup && { approachMs: 2 * roundTrip.deadlineMs }),
+      ...((lookupRunner.knowsGroup || this.ignoresSilentNodes) && { approachMs: 2 * roundTrip.deadlineMs }),
       onNodesListed: (nodes) => this.rollCall.listed.push(...nodes),
     });
     return items;
@@ -232,8 +245,8 @@ export class Ballot {
     let deadline: Alarm | undefined;
     const onAnswer = (answer: Answer) => {
       pendingCount--;
-      const verdict = isVote(answer) ? answer.verdict : undefined;
-      if (verdict === 'retry' || verdict === 'taken') isClaimRefused = true;
+      const verdict = this.#refusalAmong([answer])?.type;
+      if (verdict !== undefined) isClaimRefused = true;
       const haveEnough = this.haveEnoughResponded(pendingCount, voters.length);
       const hasEnoughAnswers = pendingCount === 0 || (haveEnough && isClaimRefused);
       // `yield` means that a rival claimant has priority. Stop at once, because our reservations block the
@@ -284,6 +297,10 @@ export class Ballot {
     this.#hasLookedUp = false;
   }
 
+  #refusalAmong(answers: Iterable<Answer>): BallotOutcome | undefined {
+    return refusalAmong(answers, (this.constructor as typeof Ballot).refusals);
+  }
+
   #receivedVotes(): readonly Exclude<Answer, string>[] {
     return [...this.#answers.values()].filter(isVote);
   }
@@ -294,15 +311,18 @@ export class Ballot {
     if (node === self.contact) return handoff?.whyUnsure === undefined ? 'grants' : 'unsure';
     const answer = this.#answers.get(node.id);
     if (answer === undefined || !isVote(answer)) return 'silent';
-    if (answer.verdict !== 'granted') return 'abstains';
+    if (answer.verdict === 'abstains') return 'abstains';
     return answer.unsure === undefined ? 'grants' : 'unsure';
   }
 }
 
 /** The refusal with the highest precedence, or `undefined` if no voter has refused. */
-export function refusalAmong(answers: Iterable<Answer>): BallotOutcome | undefined {
+export function refusalAmong(
+  answers: Iterable<Answer>,
+  refusals: readonly Refusal[],
+): BallotOutcome | undefined {
   const votes = [...answers].filter(isVote);
-  const type = REFUSALS_BY_PRECEDENCE.find((refusal) => votes.some(({ verdict }) => verdict === refusal));
+  const type = refusals.find((refusal) => votes.some(({ verdict }) => verdict === refusal));
   if (type === 'taken') return { type, stamp: Math.max(...votes.map(({ stamp }) => stamp)) };
   return type === undefined ? undefined : { type };
 }

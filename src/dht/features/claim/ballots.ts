@@ -48,9 +48,8 @@ export class Ballots {
     onAsking: () => void,
   ): BallotOutcome | Promise<BallotOutcome> {
     const { quorum, reservations, blockingCopies, groupSize } = this.#deps;
-    const ownRefusal = refusalAmong([
-      (reservations ?? blockingCopies).vote({ id, closer: 0, deadStamp: dead.stamp }),
-    ]);
+    const ownVote = (reservations ?? blockingCopies).vote({ id, closer: 0, deadStamp: dead.stamp });
+    const ownRefusal = refusalAmong([ownVote], this.#Kind.refusals);
     if (ownRefusal !== undefined) return ownRefusal;
     if (groupSize.isForming) return { type: 'forming' };
     const vote = (): BallotOutcome | Promise<BallotOutcome> =>
@@ -63,7 +62,7 @@ export class Ballots {
 
   async #obstacleToQuorum(): Promise<'noQuorum' | 'uneven' | undefined> {
     const { groupSize, groupTerms, unevenPartitions } = this.#deps;
-    // With pledges too, since a claimant that cannot get them must not take the votes from one that can.
+    // With pledges too, since a claimant that cannot get enough of them must not take any from one that can.
     if (!(await groupSize.reachesQuorum())) return 'noQuorum';
     return !groupTerms?.doAllPledge && (await unevenPartitions.mayHideOwner()) ? 'uneven' : undefined;
   }
@@ -75,7 +74,10 @@ export class Ballots {
     signal: Abortable,
     onAsking?: () => void,
   ): Promise<BallotOutcome> {
-    const Kind = this.#deps.groupTerms?.doAllPledge ? Ballot : MajorityBallot;
-    return new Kind(this.#deps, this.#shared, id, dead).run(signal, onAsking);
+    return new this.#Kind(this.#deps, this.#shared, id, dead).run(signal, onAsking);
+  }
+
+  get #Kind(): typeof Ballot | typeof MajorityBallot {
+    return this.#deps.groupTerms?.doAllPledge ? Ballot : MajorityBallot;
   }
 }

@@ -1,8 +1,9 @@
 // The parts with which a node wins and keeps an id. A page loads this file only when it claims one (`claimant.browser.ts`).
 
 import { Ballots } from './ballots.js';
-import { Contest, claimOfSetError } from './contest.js';
+import { Contest } from './contest.js';
 import { Marks } from './marks.js';
+import { claimOfSetError } from './owner-search.js';
 import { Ownerships } from './ownerships.js';
 import { SilentHosts } from './silent-hosts.js';
 import { Turn } from './turn.js';

@@ -139,7 +139,7 @@ export class Claims {
     options.signal?.throwIfAborted();
     this.#marks ??= new Marks(this.#deps);
     const marks = this.#marks;
-    this.ownerships ??= new Ownerships(this.#deps, marks);
+    this.ownerships ??= new Ownerships(this.#deps);
     this.#ballots ??= new Ballots(this.#deps);
     this.silentHosts ??= new SilentHosts(this.#deps, marks);
     if (this.#deps.arbitration.isSet(given)) throw claimOfSetError(given.id);

@@ -1,29 +1,14 @@
 // Runs the rounds of one claim until it wins or finds a running owner. Each round is a ballot, preceded by a
-// find if the id may already have a host. `rounds.ts` decides what follows the find.
+// find if the id may already have a host (`owner-search.ts`). `rounds.ts` decides what follows the find.
 
 import { DisgoverError } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
-import { quoteId } from '../../../base/id/name.js';
-import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../../base/runtime/random.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Extensions } from '../../../net/extensions.js';
-import type { Confirmer } from '../../entities/confirm/confirmer.js';
-import {
-  asConfirmed,
-  asOutranked,
-  type Confirmation,
-  type Copy,
-  type HostCopy,
-  isHostCopy,
-  isSeenAfter,
-  unconfirmedCopy,
-} from '../../entities/contacts/copy.js';
+import { type Confirmation, type HostCopy, isSeenAfter } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
-import { reads } from '../../entities/find/reads.js';
-import type { Handoff } from '../../entities/holder/handoff.js';
 import type { JoinState } from '../../join-report.js';
 import { times } from '../../times.js';
 import type { Win } from './acquisition.js';
@@ -31,6 +16,7 @@ import type { BallotOutcome } from './ballot.js';
 import type { Ballots } from './ballots.js';
 import { failedOwnerOf, knownOwnerOf } from './known-owner.js';
 import type { Marks } from './marks.js';
+import { OwnerSearch, type OwnerSearchDeps } from './owner-search.js';
 import { ownerTextOf } from './owner-text.js';
 import type { Ownerships } from './ownerships.js';
 import type { Pledge } from './pledges/pledge.js';
@@ -51,20 +37,9 @@ import { SplitBackoff } from './split-backoff.js';
 import type { Turn } from './turn.js';
 
 export interface ContestDeps
-  extends PledgeWaitDeps,
-    Pick<
-      NodeDeps,
-      | 'options'
-      | 'alarms'
-      | 'arbitration'
-      | 'contacts'
-      | 'finder'
-      | 'lookupRunner'
-      | 'outOfReach'
-      | 'reports'
-      | 'routing'
-      | 'self'
-    > {
+  extends OwnerSearchDeps,
+    PledgeWaitDeps,
+    Pick<NodeDeps, 'options' | 'lookupRunner' | 'outOfReach' | 'reports' | 'routing' | 'self'> {
   readonly bootstrap: { readonly state: JoinState; readonly seeksOthers: boolean };
   readonly roundTrip: {
     readonly deadlineMs: number;
@@ -72,11 +47,7 @@ export interface ContestDeps
     readonly pauseMs: number;
     fewMs(count: number): number;
   };
-  readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
-  readonly extensions: Pick<Extensions, 'find' | 'reservedForAbsentHost'>;
   readonly registrar: { isClaimedByTwin(id: ContactId): Promise<boolean> };
-  readonly confirmer: Pick<Confirmer, 'confirmedValueOf'>;
-  readonly handoff: Pick<Handoff, 'whyUnsure' | 'receiver'> | undefined;
   readonly claims: {
     readonly findsOfFailedHosts: LazyMap<ContactId, Promise<undefined>>;
   };
@@ -125,6 +96,7 @@ export class Contest {
   readonly #contact: EncodedContact;
   readonly #deadAfterMs: number;
   readonly #turn: Turn;
+  readonly #search: OwnerSearch;
   readonly #pledgeWait: PledgeWait | undefined;
   #newestRegistration: NewestRegistration;
   /**
@@ -132,15 +104,13 @@ export class Contest {
    * process confirms another id, so a host in a crash loop would otherwise get a new grace period for each crash.
    */
   #hostRestartedAt: number | undefined;
-  #backoff: SplitBackoff;
+  readonly #backoff: SplitBackoff;
   /** The copy of the silent owner that this claim waits for, or has waited for. */
   #awaitedOwner: HostCopy | undefined;
   /** A copy that its host has denied. If that host is slow, the holders may still have it. */
   #deniedCopy: HostCopy | undefined;
   /** A registration that voters have reported, but that a takeover with pledges has stopped searching for. */
   #ignoredStamp = NO_STAMP;
-  /** Set while the first in rank repeats its ballot. A find in between would outlast the pauses of its rivals. */
-  #ballotToRepeat: DeadOwner | undefined;
   #hasTriedTakeOver = false;
   #hasAwaitedOtherFind = false;
   #whyUndecided: string | Pledge = 'the holders have not answered yet';
@@ -161,6 +131,7 @@ export class Contest {
     this.#contact = contact;
     this.#deadAfterMs = deadAfterMs;
     this.#turn = turn;
+    this.#search = new OwnerSearch(deps, shared, contact, turn.signal);
     this.#newestRegistration = { stamp: NO_STAMP, firstSeenAt: this.#now };
   }
 
@@ -203,13 +174,13 @@ export class Contest {
     this.#turn.extendDeadline(pledge.book.terms.maxLeaseMs);
     this.#whyUndecided = pledge;
     const pledgeWait = this.#pledgeWait as PledgeWait;
-    const next = await pledgeWait.afterBallot(this.#signal);
-    if (next === 'given') return result;
+    const pauseMs = await pledgeWait.afterBallot(this.#signal);
+    if (pauseMs === undefined) return result;
     this.#hasTriedTakeOver ||= pledgeWait.isOwnersLeaseOver;
     this.#whyUndecided = pledge.whyNotGiven;
     pledge.stopAsking();
-    if (!next.keepsVotes) this.keeps = 'none';
-    return retryAfter(next.pauseMs);
+    this.keeps = 'none';
+    return retryAfter(pauseMs);
   }
 
   /** Pauses before a retry, when the ballot was won but the announce failed. @throws the signal's reason. */
@@ -237,9 +208,6 @@ export class Contest {
    * and then loses, runs a ballot, waits for the host, or finds again after a pause.
    */
   async #runRound(hasOtherTransports: boolean): Promise<RoundResult> {
-    const repeated = this.#ballotToRepeat;
-    this.#ballotToRepeat = undefined;
-    if (repeated !== undefined && this.#deps.groupTerms?.doAllPledge) return this.#runBallot(repeated);
     const knownStep = hasOtherTransports
       ? undefined
       : (this.#stepForKnownSuccessor() ?? this.#stepForKnownSilentOwner());
@@ -296,16 +264,7 @@ export class Contest {
     if (Math.max(copy.stamp, this.#ignoredStamp) < this.#newestRegistration.stamp) return undefined;
     this.#awaitedOwner = copy;
     this.#turn.releaseBallotSlot();
-    return this.#stepAfter(this.#startProbing(copy), this.#now);
-  }
-
-  #startProbing(copy: HostCopy): OwnerStatus {
-    const { marks, silentHosts } = this.#shared;
-    return {
-      type: marks.isPledged(copy) ? 'pledged' : 'silent',
-      copy,
-      silentSince: silentHosts.startProbing(copy),
-    };
+    return this.#stepAfter(this.#search.startProbing(copy), this.#now);
   }
 
   /** If another host has just announced its takeover from the owner that we await, a find would only confirm that. */
@@ -362,7 +321,7 @@ export class Contest {
 
   async #findOwnerAndChooseStep(): Promise<AfterFind> {
     const findStartedAt = this.#now;
-    return this.#stepAfter(await this.#observeOwner(), findStartedAt);
+    return this.#stepAfter(await this.#search.run(), findStartedAt);
   }
 
   #stepAfter(status: OwnerStatus, findStartedAt: number): AfterFind {
@@ -379,97 +338,6 @@ export class Contest {
   #isDenied({ contact, stamp }: HostCopy): boolean {
     const isNewest = stamp >= this.#newestRegistration.stamp;
     return isNewest && this.#deniedCopy?.stamp === stamp && this.#deniedCopy.contact.equals(contact);
-  }
-
-  /** Finds the id's host, and checks whether it responds. Starts probing a host that does not. */
-  async #observeOwner(): Promise<OwnerStatus> {
-    const { extensions, alarms, roundTrip } = this.#deps;
-    const { id } = this.#contact;
-    const find = this.#findOwner();
-    // An unresponsive owner delays the find by a second or more. So once the find is late, start the wait for the
-    // owner that we know of, if any.
-    const whenLate = alarms.after(roundTrip.deadlineMs / 2, () => this.#probeKnownOwnerDuring(find));
-    let copy = await find.finally(() => whenLate.cancel());
-    // While a host is unhealthy or restarting, the cluster reserves its ids, and no claim can take them over.
-    const reservedByCluster = extensions.reservedForAbsentHost(id);
-    const listedByCluster = extensions.find(id);
-    if (copy === undefined && listedByCluster && !reservedByCluster)
-      copy = await this.#confirmListedContact(listedByCluster);
-
-    if (copy !== undefined) {
-      this.#assertIsNotSet(copy);
-      const isHostResponding = copy.silent !== 'host';
-      if (isHostResponding) {
-        this.#shared.silentHosts.stopProbing(copy);
-        return { type: 'living', contact: copy.contact };
-      }
-      if (!reservedByCluster) return this.#startProbing(copy);
-    }
-
-    const clusterContact = listedByCluster ?? reservedByCluster;
-    if (clusterContact !== undefined) return { type: 'listed', contact: clusterContact };
-    this.#dropCopiesIfFormerHolder();
-    return { type: 'none' };
-  }
-
-  /** Withdrawals go only to the current holders, so our copies of an id that a find misses are probably left over. */
-  #dropCopiesIfFormerHolder(): void {
-    const { routing, contacts, handoff } = this.#deps;
-    const { id, key } = this.#contact;
-    if (!routing.isTooFarToHold(key)) return;
-    contacts.replicas.forget(id);
-    handoff?.receiver.drop(id, () => true);
-  }
-
-  #probeKnownOwnerDuring(find: Promise<unknown>): void {
-    const { contacts } = this.#deps;
-    const copy = contacts.bestKnownCopy(this.#contact.id);
-    if (copy !== undefined && isHostCopy(copy) && !this.#isOurRegistration(copy))
-      this.#shared.silentHosts.probeDuring(copy, find);
-  }
-
-  /** A set is merged from the contacts of several hosts, so no single host can claim it. */
-  #assertIsNotSet(copy: Copy): asserts copy is HostCopy {
-    if (copy.isMerge || this.#deps.arbitration.isSet(copy.contact)) throw claimOfSetError(this.#contact.id);
-  }
-
-  /** Finds the copy of the id's owner, even if that owner is unresponsive. `undefined` if no host is found. */
-  async #findOwner(): Promise<Copy | undefined> {
-    const { finder, contacts } = this.#deps;
-    const { id } = this.#contact;
-    const signal = this.#signal;
-    const read = this.#deps.groupTerms?.doAllPledge ? reads.likelyOwner : reads.owner;
-    const foundCopy = await finder.findCopy(id, { ...read, signal });
-    if (foundCopy === undefined || !this.#isOurRegistration(foundCopy)) return foundCopy;
-    if (this.#shared.ownerships.has(id)) return foundCopy;
-    // We found our own unclaimed registration. Finds prefer hosts that respond, so it may be hiding an
-    // unresponsive owner, which we must wait for. Read the stored copies again, without asking their hosts.
-    const bestStoredCopy = await finder.findCopy(id, { ...reads.held, signal });
-    const copies = [bestStoredCopy, ...contacts.presumedDeadCopiesOf(id)];
-    const otherHostsCopy = copies.find((copy) => copy !== undefined && !this.#isOurRegistration(copy));
-    if (otherHostsCopy !== undefined) return { ...otherHostsCopy, silent: 'host' };
-    const isStillRegistered = contacts.activeRegistration(id) !== undefined;
-    return isStillRegistered ? foundCopy : undefined;
-  }
-
-  #isOurRegistration(copy: Copy): boolean {
-    return this.#deps.contacts.registrations.get(this.#contact.id)?.equals(copy.contact) === true;
-  }
-
-  /**
-   * Asks the host of a contact that only the cluster lists, because that host may have died unnoticed. Resolves
-   * to `undefined` if the host no longer has the id.
-   */
-  #confirmListedContact(contact: EncodedContact): Promise<Copy | undefined> {
-    const confirmedCopy = asConfirmed(unconfirmedCopy(contact, this.#now + limits.cacheMs), this.#now);
-    // We borrow the status `outranked`, which normally means that another contact may have beaten this one. It
-    // has the effect that we need: the host is always asked, but the copy is kept if the host does not respond.
-    const copy = asOutranked(confirmedCopy);
-    const confirmOptions = { maxAgeMs: 0, alive: false, waitMs: 2 * this.#deps.roundTrip.deadlineMs };
-    return abortable(
-      Promise.resolve(this.#deps.confirmer.confirmedValueOf([copy], confirmOptions)),
-      this.#signal,
-    );
   }
 
   /**
@@ -515,8 +383,6 @@ export class Contest {
     if (stamp <= this.#newestRegistration.stamp) return false;
     this.#newestRegistration = { stamp, firstSeenAt: this.#now };
     this.#hostRestartedAt = undefined;
-    // Rivals may have tied for all the time that the nodes were young. That tie is over.
-    if (this.pledge !== undefined) this.#backoff = new SplitBackoff(this.#deps);
     return true;
   }
 
@@ -540,7 +406,8 @@ export class Contest {
     // With the other host dead, our existing registration has the id, so no vote is needed. `lose` only names
     // the owner: the caller sees that it is this node, and reports success.
     if (ownContact !== undefined) return { type: 'lose', owner: ownContact };
-    if (this.#deps.self.mayHaveHiddenTwin && (await this.#meetsTwin())) {
+    const doAllPledge = this.#deps.groupTerms?.doAllPledge;
+    if (!doAllPledge && this.#deps.self.mayHaveHiddenTwin && (await this.#meetsTwin())) {
       this.#whyUndecided = 'another process with the key of this node claims it, too';
       return retryAfter(2 * this.#pauseMs * randomFraction(this.#deps.options.runtime));
     }
@@ -548,16 +415,16 @@ export class Contest {
     if (this.keeps === 'none') this.keeps = 'own';
     const outcome = await this.#shared.ballots.run(this.#contact.id, dead, this.#signal, () => {
       this.keeps = 'all';
-      // The requests for pledges leave together with those for votes, and so cost no round trip.
-      if (!this.#signal.aborted) this.pledge?.ask();
+      // The first requests for pledges leave together with those for votes, and so cost no round trip. Later ones have rivals,
+      // which they must not hold up for as long as a ballot can take.
+      if (doAllPledge && this.pledge?.hasAsked === false && !this.#signal.aborted) this.pledge.ask();
     });
     const tookMs = this.#now - startedAt;
-    // A split vote says nothing new about the owner. If the voters have missed a winner, the pledges will show it.
-    const isPledged = dead.owner !== undefined && this.#shared.marks.isPledged(dead.owner);
-    const mayTrustVoters = isPledged || this.#backoff.splits < SPLITS_WITHOUT_FIND;
+    // A split vote says nothing new about the owner. Nor does a granted one, until the pledges have been asked for.
+    const mayTrustVoters = this.#backoff.splits < SPLITS_WITHOUT_FIND;
     const isSplit = (outcome.type === 'yield' || outcome.type === 'retry') && mayTrustVoters;
-    this.#hasTriedTakeOver ||= isTakeOver && !isSplit && !(isPledged && outcome.type === 'granted');
-    if (outcome.type === 'retry') this.#ballotToRepeat = dead;
+    const awaitsPledges = outcome.type === 'granted' && this.pledge !== undefined;
+    this.#hasTriedTakeOver ||= isTakeOver && !isSplit && !awaitsPledges;
     // Keep our reservations if we have won or will retry shortly. Otherwise voters may give them to others.
     this.keeps = ['granted', 'retry', 'changing'].includes(outcome.type) ? 'all' : 'none';
     if (outcome.type !== 'granted') return this.#retryAfterFailedBallot(outcome, tookMs);
@@ -569,7 +436,7 @@ export class Contest {
   }
 
   /**
-   * Voters cannot tell two client-only processes with one key apart, and would grant the id to both. So each first says
+   * Voters cannot tell two client-only processes with one key apart, and would grant the id to both. Without pledges, each first says
    * that it is claiming, and then asks the other through the relays. At least one of them sees the other, and backs off.
    */
   async #meetsTwin(): Promise<boolean> {
@@ -611,12 +478,9 @@ export class Contest {
         this.#whyUndecided = HOLDERS_ABSTAIN;
         return retryAfter(this.#pauseMs);
       case 'yield':
-      case 'retry': {
+      case 'retry':
         this.#whyUndecided = 'other hosts claim it, too';
-        const youngMs = this.#pledgeWait?.pauseForRivalMs ?? 0;
-        if (youngMs > 0) this.keeps = 'none';
-        return retryAfter(Math.max(this.#backoff.after(outcome.type, ballotMs), youngMs));
-      }
+        return retryAfter(this.#backoff.after(outcome.type, ballotMs));
     }
   }
 
@@ -653,11 +517,4 @@ export class Contest {
       });
     return retryAfter(this.#pauseMs);
   }
-}
-
-export function claimOfSetError(id: ContactId): DisgoverError {
-  return new DisgoverError(
-    'CLAIM_OF_SET',
-    `${quoteId(id)} is a set, which has no single owner: use register`,
-  );
 }

@@ -5,7 +5,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Quorum } from '../../kademlia/quorum/quorum.js';
-import { Ballot, type BallotDeps, type Count, isAmong, type SharedRequests } from './ballot.js';
+import { Ballot, type BallotDeps, type Count, isAmong, type Refusal, type SharedRequests } from './ballot.js';
 import { countVotes, type DeadOwner, NO_STAMP } from './rounds.js';
 
 export interface MajorityBallotDeps extends BallotDeps {
@@ -13,6 +13,8 @@ export interface MajorityBallotDeps extends BallotDeps {
 }
 
 export class MajorityBallot extends Ballot {
+  static override readonly refusals: readonly Refusal[] = ['taken', 'yield', 'retry'];
+  protected override readonly ignoresSilentNodes = false;
   readonly #deps: MajorityBallotDeps;
 
   constructor(deps: MajorityBallotDeps, shared: SharedRequests, id: ContactId, dead: DeadOwner) {

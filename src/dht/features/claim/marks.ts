@@ -24,7 +24,7 @@ export class Marks {
 
   /** The contact with this process's marks in place of any others. One that has no room for them goes without. */
   addTo(given: EncodedContact): EncodedContact {
-    const marks = this.for(given.contact);
+    const marks = this.#for(given.contact);
     const hasNone = Object.keys(marks).length === 0;
     if (hasNone && !Object.keys(CLAIM_MARKS).some((field) => field in given.contact)) return given;
     const { claimPledged: _pledged, claimNonce: _nonce, ...fields } = given.contact;
@@ -36,7 +36,7 @@ export class Marks {
    * `claimPledged` says that the owner stops when its pledges end. `claimNonce` tells two client-only hosts apart, which
    * may have the same relays. If their contacts were equal, neither would ever lose. An actor's key does the same.
    */
-  for(contact: Partial<Contact>): Partial<Record<keyof typeof CLAIM_MARKS, unknown>> {
+  #for(contact: Partial<Contact>): Partial<Record<keyof typeof CLAIM_MARKS, unknown>> {
     const { options, self } = this.#deps;
     const needsNonce = self.isClientOnly && contact[HOST_KEY] === undefined;
     if (needsNonce) this.#nonce ??= contactIdOfBytes(options.runtime.randomBytes(NONCE_BYTES));

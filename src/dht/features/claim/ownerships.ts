@@ -28,7 +28,6 @@ import type { FormerOwners } from './former-owners.js';
 import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
 import { Leases, type LeasesDeps } from './leases.js';
 import { type LossCause, Losses } from './losses.js';
-import type { Marks } from './marks.js';
 import type { Pledge } from './pledges/pledge.js';
 import { type DeadOwner, NO_STAMP } from './rounds.js';
 
@@ -120,11 +119,9 @@ export class Ownerships {
   // The results of `yieldedAt`.
   readonly #yieldedAt = new LatestMap<ContactId, number>(limits.claimCalls);
   readonly #losses: Losses;
-  readonly #marks: Marks;
   #isListening = false;
 
-  constructor(deps: OwnershipsDeps, marks: Marks) {
-    this.#marks = marks;
+  constructor(deps: OwnershipsDeps) {
     this.#deps = deps;
     this.#losses = new Losses(deps.reports);
     this.leases = new Leases(deps, {
@@ -271,7 +268,7 @@ export class Ownerships {
   onRejected(id: ContactId, code: FaultCode): void {
     const acquisition = this.#acquisitions.get(id);
     if (acquisition !== undefined) {
-      acquisition.refusal = code;
+      acquisition.refuse(code);
       // `#establish` acts on the refusal after the announce. But `CLAIM_LOST` means that another node has taken
       // the id, so in that case we go on and end the ownership at once.
       if (code !== 'CLAIM_LOST') return;
@@ -284,7 +281,7 @@ export class Ownerships {
   /** Called with each `registrationRefused` event. A code in FATAL_REFUSALS fails a claim in progress. */
   onRefused(id: ContactId, code: FaultCode): void {
     const acquisition = this.#acquisitions.get(id);
-    if (acquisition !== undefined && FATAL_REFUSALS.has(code)) acquisition.refusal = code;
+    if (acquisition !== undefined && FATAL_REFUSALS.has(code)) acquisition.refuse(code);
   }
 
   /** Called when the contact of another running host supersedes ours. Returns whether that ends a claim. */
@@ -400,7 +397,7 @@ export class Ownerships {
     const ownedContactOrThrow = () => this.#ownedContactOrThrow(id, claim);
     const oldContact = ownedContactOrThrow();
     const ttlMs = contacts.registrations.lifetimeMs(id);
-    await registrar.register({ id, data, ...this.#marks.for({}) }, { ...options, ttlMs }, mode, {
+    await registrar.register({ id, data }, { ...options, ttlMs }, mode, {
       keepsStamp: true,
       leaseMs,
       assertMayChange: ownedContactOrThrow,
@@ -483,7 +480,7 @@ export class Ownerships {
       return;
     }
     // The claim is still announcing its contact. It cleans up and retries when it sees this refusal.
-    acquisition.refusal ??= 'CLAIM_LOST';
+    acquisition.refuse(acquisition.refusal ?? 'CLAIM_LOST');
     this.#end(id, cause);
   }
 

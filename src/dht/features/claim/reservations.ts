@@ -4,8 +4,10 @@
 // A reservation normally ends when its claimant announces a contact. Otherwise two durations apply:
 // - It expires limits.cacheMs (30 s) after it was last granted, whatever the claimant does.
 // - When a rival asks for the id, the voter pings the claimant. The reservation ends early if the claimant
-//   has given up, or does not respond and was last heard from times.reservedMs (5 s) ago or more. A claimant
-//   whose pledges decide does not rely on that time, so it does not get it.
+//   has given up, or does not respond and was last heard from times.reservedMs (5 s) ago or more.
+//
+// Claimants whose pledges decide ignore each other's reservations. A claimant without pledges relies on its reservation alone,
+// so a rival with pledges is told that the id is taken.
 
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../../base/id/key.js';
@@ -167,7 +169,7 @@ export class Reservations {
    * reserved it, refuses, and starts to check whether that claimant still wants it.
    */
   #reserve(id: ContactId, session: Session | undefined, deadStamp: number): Vote['verdict'] {
-    const { options, self, claims } = this.#deps;
+    const { options, self, claims, groupTerms } = this.#deps;
     const now = options.runtime.now();
     const node = session?.peer ?? self.contact;
     const claimant = processOf(node);
@@ -179,7 +181,8 @@ export class Reservations {
         verdict === 'retry' && (next === undefined || this.#ties.precedes(id, node, next));
       if (session !== undefined && isFirstInLine) reservation.nextClaimant = { session, deadStamp };
       void this.#endIfAbandoned(id, reservation);
-      return verdict;
+      const ignoresRivals = groupTerms?.doAllPledge && (session?.usesPledges ?? true);
+      return ignoresRivals && !reservation.session.usesPledges ? 'taken' : verdict;
     }
     // Our own claim needs no entry, because `isClaiming` blocks other claimants while it runs.
     if (session === undefined) return 'granted';
@@ -229,10 +232,9 @@ export class Reservations {
   async #endIfAbandoned(id: ContactId, reservation: Reservation): Promise<void> {
     if (reservation.isBeingChecked) return;
     reservation.isBeingChecked = true;
-    const { options, alarms, groupTerms } = this.#deps;
+    const { options, alarms } = this.#deps;
     const askedAt = options.runtime.now();
-    const isPledged = reservation.session.usesPledges && groupTerms?.doAllPledge;
-    const respondBy = reservation.heardAt + (isPledged ? 0 : times.reservedMs);
+    const respondBy = reservation.heardAt + times.reservedMs;
     // Do not rely on the PING's own timeout, which grows to seconds after a few failures.
     const timeoutMs = Math.max(respondBy - askedAt, 2 * limits.requestFloorMs);
     const pong = await Promise.race([

@@ -19,14 +19,12 @@ import { type AskingDeps, askHost } from '../../entities/relay/ask-host.js';
 import type { Watches } from '../watch/watches.js';
 import type { Claims } from './claims.js';
 import type { ClaimResult } from './ownerships.js';
-import type { Books } from './pledges/books.js';
 
 export type WaitingDeps = AskingDeps &
   Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> & {
     readonly claims: Pick<Claims, 'claim' | 'ownerships' | 'whyUndecided'>;
     readonly roundTrip: { fewMs(count: number): number };
     readonly watches: Pick<Watches, 'watch' | 'current'>;
-    readonly books: Pick<Books, 'holdBackIfYoung'> | undefined;
   };
 
 /**
@@ -73,8 +71,6 @@ async function claimUntilWon(
   const yieldedAt = deps.claims.ownerships?.yieldedAt(contact.id) ?? Number.NEGATIVE_INFINITY;
   const yieldMs = yieldedAt + waitersTurnMs - runtime.now();
   if (yieldMs > 0) await sleep(runtime, yieldMs, signal);
-  if (deps.books !== undefined && !deps.contacts.registrations.has(contact.id))
-    await deps.books.holdBackIfYoung(contact, claimOptions.leaseMs as number, signal);
   let failures = 0;
   for (;;) {
     signal.throwIfAborted();
@@ -97,7 +93,7 @@ async function waitUntilFree(deps: WaitingDeps, id: ContactId, signal: AbortSign
   let keepAlive: AbortScope | undefined;
   const stop = new AbortScope();
   const removeAbortListener = onAbort(signal, () => stop.abort(undefined));
-  if (deps.books !== undefined) void stopIfWatchFails(deps, id, stop);
+  if (deps.options.maxLeaseMs !== undefined) void stopIfWatchFails(deps, id, stop);
   try {
     for await (const owner of deps.watches.watch(id, stop)) {
       if (owner === undefined || deps.contacts.registrations.get(id)?.equals(owner)) break;

@@ -90,10 +90,10 @@ export class Book {
   // Claiming
 
   /** Asks for pledges of the name. Returns false if the book has it already. */
-  want(name: Token): boolean {
+  want(name: Token, atNodes: 'enough' | 'all'): boolean {
     if (this.#hasEnded || this.#wanted.has(name) || this.#owned.has(name)) return false;
     this.#wanted.add(name);
-    this.#keepers.fill(this.terms.quorum, 'enough');
+    this.#keepers.fill(this.terms.quorum, atNodes);
     for (const keeper of this.#keepers.all) keeper.add(name);
     return true;
   }
@@ -108,6 +108,12 @@ export class Book {
     return Math.max(0, (times[this.terms.quorum - 1] ?? Infinity) - this.#deps.elapsed.now());
   }
 
+  /** Whether a quorum may still pledge the wanted name, if the nodes that have not responded yet do. */
+  mayBePledged(name: Token): boolean {
+    const refuses = (keeper: Keeper) => keeper.hasRefused(name) || (keeper.hasFailed && keeper.lacks(name));
+    return this.#keepers.all.filter((keeper) => !refuses(keeper)).length >= this.terms.quorum;
+  }
+
   /** For how long fewer nodes than a quorum are old enough for a new claim. `undefined` until that many have responded. */
   get youthMs(): number | undefined {
     const { quorum, maxLeaseMs } = this.terms;
@@ -116,6 +122,15 @@ export class Book {
     );
     const oldAt = times.sort((a, b) => (a < b ? -1 : 1))[quorum - 1];
     return oldAt === undefined ? undefined : Math.max(0, oldAt - this.#deps.elapsed.now());
+  }
+
+  /** How long ago another book has expired, as far as the nodes have said when they discarded it. */
+  get msSinceExpiry(): number {
+    const now = this.#deps.elapsed.now();
+    const times = this.#keepers.all.flatMap(({ receipt }) =>
+      receipt && receipt.countedMs < receipt.listenedMs ? now - receipt.receivedAt + receipt.countedMs : [],
+    );
+    return Math.min(...times);
   }
 
   /** Keeps asking for the wanted name, until `isDone` holds after a receipt, or for this long. */

@@ -3,24 +3,30 @@
 import type { ClaimOptions } from '../../../../base/call-options.js';
 import { DisgoverError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
-import type { Abortable } from '../../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { keyOfTerms, type LeaseTerms } from '../lease-terms.js';
 import { Book, type BookDeps } from './book.js';
 import { Pledge } from './pledge.js';
-import { letStandbysGoFirst, type PledgeWaitDeps } from './pledge-wait.js';
 import { NEVER } from './rules.js';
 
 export class Books {
-  readonly #deps: BookDeps & PledgeWaitDeps;
+  readonly #deps: BookDeps;
   // One entry for each lease of the claims since the last `dropEmpty`.
   readonly #byTerms = new Map<number, Book>();
   /** It stays empty. Its receipts tell the age of the nodes. */
   #ageBook: Book | undefined;
   #hasSeenOldQuorum = false;
+  readonly #startedAt: number;
 
-  constructor(deps: BookDeps & PledgeWaitDeps) {
+  constructor(deps: BookDeps) {
     this.#deps = deps;
+    this.#startedAt = deps.options.runtime.now();
+  }
+
+  /** Whether this process has run for less than its `maxLeaseMs`, and so may be in a crash loop. */
+  get isNewProcess(): boolean {
+    const { runtime, maxLeaseMs = 0 } = this.#deps.options;
+    return runtime.now() < this.#startedAt + maxLeaseMs;
   }
 
   /** Gives a claim its lease. @throws `ERR_BAD_OPTION` if it has a longer one than `maxLeaseMs`. */
@@ -62,15 +68,6 @@ export class Books {
     void Promise.resolve(this.#deps.groupSize.reachesQuorum()).then(() => this.#ageBook?.renew('all'));
     const { quorum, maxLeaseMs } = this.#ageBook.terms;
     return `no claim can win until quorum: ${quorum} nodes have listened for maxLeaseMs: ${maxLeaseMs}, and have said so`;
-  }
-
-  /** See `letStandbysGoFirst`. */
-  holdBackIfYoung(contact: EncodedContact, leaseMs: number, signal: Abortable): Promise<void> {
-    return letStandbysGoFirst(
-      this.#deps,
-      () => this.pledgeFor(contact, { leaseMs, isResumable: false }),
-      signal,
-    );
   }
 
   /** Must not be called while a claim is running, which may be about to use an empty book. */

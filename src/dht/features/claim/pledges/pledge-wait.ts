@@ -1,26 +1,25 @@
 // Decides when a claim asks for pledges and votes. That decides only how soon it wins: `rules.ts` keeps owners apart.
 //
 // A claimant that finds a silent owner first asks for the pledges. If it gets them, it votes at once. Otherwise the refusals
-// say when the owner's pledges end, and it votes then. It reserves nothing meanwhile, so it holds up no other claimant.
+// say when the owner's pledges end, and it votes then.
 //
-// A young node lets the other claimants go first. It may be the former owner in a crash loop, and each of its short turns would
-// cost another lease without an owner.
+// Rivals race for the pledges, and the one that gets a quorum wins. The others give theirs back at once, so they hold up nobody.
+// They ask again after a random pause that grows, or when the refusals end, if that is sooner.
+//
+// When a book has just expired, a new process lets the others go first. It may be the former owner in a crash loop, and each of its short
+// turns would cost another lease without an owner.
 
-import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
+import type { Abortable } from '../../../../base/runtime/abort.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
-import { sleep } from '../../../../base/runtime/sleep.js';
 import type { HostCopy } from '../../../entities/contacts/copy.js';
-import type { NodeDeps } from '../../../entities/deps.js';
 import { times } from '../../../times.js';
+import { SplitBackoff, type SplitBackoffDeps } from '../split-backoff.js';
 import type { Pledge } from './pledge.js';
 
-export interface PledgeWaitDeps extends Pick<NodeDeps, 'options'> {
-  readonly roundTrip: { readonly pauseMs: number; fewMs(count: number): number };
-  readonly ledger: { readonly isYoung: boolean } | undefined;
+export interface PledgeWaitDeps extends SplitBackoffDeps {
+  readonly roundTrip: SplitBackoffDeps['roundTrip'] & { fewMs(count: number): number };
+  readonly books: { readonly isNewProcess: boolean } | undefined;
 }
-
-/** What follows a won ballot. With `keepsVotes`, the claimant's reservations stay during the pause. */
-export type AfterBallot = 'given' | { readonly pauseMs: number; readonly keepsVotes: boolean };
 
 /** A won ballot waits this long for pledges. The rest of its reservations' time is for the announce. */
 const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
@@ -28,11 +27,11 @@ const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
 const SPREAD_ROUND_TRIPS = 8;
 /** The head start of the other standbys, in pauses. They may have to find the owner again, and to break a tie. */
 const HEAD_START_PAUSES = 3;
-const YOUTH_CHECK_MS = 250;
 
 export class PledgeWait {
   readonly #deps: PledgeWaitDeps;
   readonly #pledge: Pledge;
+  #backoff: SplitBackoff;
   /** When to vote on the takeover from the owner with this stamp. */
   #vote: { readonly stamp: number; at: number } | undefined;
   #ownersLeaseEnd = Number.NEGATIVE_INFINITY;
@@ -41,6 +40,7 @@ export class PledgeWait {
   constructor(deps: PledgeWaitDeps, pledge: Pledge) {
     this.#deps = deps;
     this.#pledge = pledge;
+    this.#backoff = new SplitBackoff(deps);
   }
 
   /**
@@ -50,7 +50,7 @@ export class PledgeWait {
   async timeToVote(owner: HostCopy, silentSince: number, signal: Abortable): Promise<number | undefined> {
     const { stamp, leaseMs = 0 } = owner;
     if (this.#vote?.stamp === stamp) return this.#vote.at;
-    const refusalMs = await abortable(this.#pledge.refusalMsWithin(PLEDGES_WAIT_MS), signal);
+    const refusalMs = await this.#askForRefusalMs(signal);
     const { options, roundTrip } = this.#deps;
     const now = options.runtime.now();
     this.#vote = { stamp, at: now };
@@ -63,8 +63,7 @@ export class PledgeWait {
       this.#vote = undefined;
       return undefined;
     }
-    const spreadMs = roundTrip.fewMs(SPREAD_ROUND_TRIPS) * randomFraction(options.runtime);
-    this.#vote.at = now + refusalMs + spreadMs + (this.#deps.ledger?.isYoung ? headStartMsOf(this.#deps) : 0);
+    this.#vote.at = now + this.#turnAfter(refusalMs);
     return this.#vote.at;
   }
 
@@ -73,63 +72,58 @@ export class PledgeWait {
     return this.#deps.options.runtime.now() > this.#ownersLeaseEnd;
   }
 
-  /** The pause of a young node that has met a rival, whatever their ranks. 0 for other nodes. */
-  get pauseForRivalMs(): number {
-    const { ledger, options } = this.#deps;
-    // The rival may be young too, so the two must not return in step.
-    return ledger?.isYoung ? headStartMsOf(this.#deps) * (0.5 + randomFraction(options.runtime) / 2) : 0;
-  }
-
-  /** Waits for the pledges after a won ballot. */
-  async afterBallot(signal: Abortable): Promise<AfterBallot> {
+  /** Waits for the pledges after a won ballot. Unless they are given, resolves to the pause before the next round. */
+  async afterBallot(signal: Abortable): Promise<number | undefined> {
     const pledge = this.#pledge;
-    const { options, roundTrip, ledger } = this.#deps;
-    if (pledge.isGiven) return 'given';
-    // Another claimant may get its pledges sooner, so it must get the votes too.
-    const stepBack = (ms: number) => ({ pauseMs: Math.min(ms, times.reservedMs), keepsVotes: false });
-    const momentMs = Math.min(roundTrip.pauseMs, PLEDGES_WAIT_MS);
-    const endsInMs = ledger?.isYoung ? await abortable(pledge.refusalMsWithin(momentMs), signal) : 0;
-    if (endsInMs > 0 && endsInMs <= momentMs) return stepBack(endsInMs + headStartMsOf(this.#deps));
-    // The losers of the ballot need a moment to give their pledges back.
-    if (pledge.isGiven || (await abortable(pledge.isGivenWithin(momentMs), signal))) return 'given';
+    const refusalMs = pledge.isGiven ? 0 : await this.#askForRefusalMs(signal);
+    const headStartLeftMs = this.#headStartMs - pledge.book.msSinceExpiry;
+    if (refusalMs === 0 && headStartLeftMs > 0) return headStartLeftMs;
+    if (pledge.isGiven) return undefined;
+    // Though a quorum has no other pledge, a node counts only once it is old, and from its last doubt.
+    const awaitPledges = (ms: number) => pledge.askUntil(() => pledge.isGiven, ms, signal);
+    if (refusalMs === 0) await awaitPledges(this.#momentMs);
     const { youthMs = 0 } = pledge.book;
-    if (youthMs > PLEDGES_WAIT_MS) return stepBack(youthMs - PLEDGES_WAIT_MS / 2);
-    if (ledger?.isYoung && pledge.refusalMs > 0)
-      return stepBack(pledge.refusalMs + headStartMsOf(this.#deps));
-    if (await abortable(pledge.isGivenWithin(PLEDGES_WAIT_MS - momentMs), signal)) return 'given';
-    if (pledge.book.isTurnedAway) return stepBack(times.reservedMs);
-    if (pledge.refusalMs === Infinity) return stepBack(PLEDGES_WAIT_MS);
-    // Two claimants may each have some of the pledges, so they must not ask again in step.
-    return { pauseMs: 0.2 * roundTrip.pauseMs * randomFraction(options.runtime), keepsVotes: true };
+    const areTooYoung = youthMs > PLEDGES_WAIT_MS / 2;
+    if (refusalMs === 0 && !areTooYoung) await awaitPledges(PLEDGES_WAIT_MS - this.#momentMs);
+    if (pledge.isGiven) return undefined;
+    if (pledge.book.isTurnedAway) return times.reservedMs;
+    if (areTooYoung) return Math.min(youthMs - PLEDGES_WAIT_MS / 4, times.reservedMs);
+    // Another claimant may reach more nodes, or older ones.
+    return refusalMs === 0 || refusalMs === Infinity ? PLEDGES_WAIT_MS : this.#pauseAfterRefusal(refusalMs);
   }
-}
 
-/**
- * Holds back the waiting claim of a young node, without any ballot. The wait ends after a lease, when the node is no longer
- * young, or if the name stays free although the other standbys have had their head start.
- */
-export async function letStandbysGoFirst(
-  deps: PledgeWaitDeps,
-  newPledge: () => Pledge,
-  signal: Abortable,
-): Promise<void> {
-  const { ledger, options } = deps;
-  const { runtime } = options;
-  if (!ledger?.isYoung) return;
-  const until = runtime.now() + newPledge().book.lease.leaseMs;
-  const isFree = () => {
-    const pledge = newPledge();
-    const refusalMs = abortable(pledge.refusalMsWithin(PLEDGES_WAIT_MS), signal);
-    return refusalMs.then((ms) => ms === 0).finally(() => pledge.stopAsking());
-  };
-  if (await isFree()) {
-    await sleep(runtime, headStartMsOf(deps), signal);
-    if (await isFree()) return;
+  get #momentMs(): number {
+    return Math.min(this.#deps.roundTrip.pauseMs, PLEDGES_WAIT_MS);
   }
-  while (ledger.isYoung && runtime.now() < until && !signal.aborted)
-    await sleep(runtime, YOUTH_CHECK_MS, signal);
-}
 
-function headStartMsOf({ roundTrip }: PledgeWaitDeps): number {
-  return Math.min(HEAD_START_PAUSES * roundTrip.pauseMs, PLEDGES_WAIT_MS);
+  /** Waits for the responses of a quorum, and for a moment longer if the others could change the outcome. */
+  async #askForRefusalMs(signal: Abortable): Promise<number> {
+    const pledge = this.#pledge;
+    const isKnown = () => pledge.refusalMs < Infinity;
+    await pledge.askUntil(isKnown, PLEDGES_WAIT_MS, signal);
+    if (isKnown()) await pledge.askUntil(() => pledge.isSettled, this.#momentMs, signal);
+    return pledge.refusalMs;
+  }
+
+  #pauseAfterRefusal(refusalMs: number): number {
+    const { options, roundTrip } = this.#deps;
+    const backoffMs = this.#backoff.after('yield', roundTrip.fewMs(1)) * randomFraction(options.runtime);
+    // A round takes time itself, and must not run into the head start.
+    if (backoffMs + roundTrip.pauseMs < refusalMs) return backoffMs;
+    this.#backoff = new SplitBackoff(this.#deps);
+    return this.#turnAfter(refusalMs);
+  }
+
+  /** In how long to ask, if the refusals end after this time. */
+  #turnAfter(refusalMs: number): number {
+    const { options, roundTrip } = this.#deps;
+    const spreadMs = roundTrip.fewMs(SPREAD_ROUND_TRIPS) * randomFraction(options.runtime);
+    return refusalMs + spreadMs + this.#headStartMs;
+  }
+
+  /** What this process grants the other claimants. */
+  get #headStartMs(): number {
+    const { roundTrip, books } = this.#deps;
+    return books?.isNewProcess ? Math.min(HEAD_START_PAUSES * roundTrip.pauseMs, PLEDGES_WAIT_MS) : 0;
+  }
 }

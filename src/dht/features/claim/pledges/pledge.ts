@@ -1,6 +1,7 @@
 // The pledges of one claim, from its first ballot until it no longer owns the name.
 
 import type { ContactId } from '../../../../base/id/contact-id.js';
+import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Token } from '../../../../base/wire/messages.js';
 import { tokenOf } from '../../../../base/wire/pledge-parts.js';
@@ -8,6 +9,7 @@ import type { Book } from './book.js';
 
 export class Pledge {
   readonly book: Book;
+  hasAsked = false;
   readonly #name: Token;
   readonly #id: ContactId;
   /** A name has one entry in its book, which only the claim that has added it may use or remove. */
@@ -31,15 +33,18 @@ export class Pledge {
     return this.book.whyNotPledged(this.#name);
   }
 
+  /** A claim that has to ask again has rivals. It then asks all nodes, so that it is likelier that one of them gets a quorum. */
   ask(): void {
-    if (this.#state === 'none' && this.book.want(this.#name)) this.#state = 'wanted';
+    if (this.#state !== 'none' || !this.book.want(this.#name, this.hasAsked ? 'all' : 'enough')) return;
+    this.#state = 'wanted';
+    this.hasAsked = true;
   }
 
-  /** Resolves to whether a quorum pledges the name within the time. */
-  async isGivenWithin(ms: number): Promise<boolean> {
+  /** Asks, and resolves when `isDone` holds, or after the time. */
+  async askUntil(isDone: () => boolean, ms: number, signal: Abortable): Promise<void> {
     this.ask();
-    if (this.#state === 'wanted') await this.book.askUntil(this.#name, () => this.isGiven, ms);
-    return this.isGiven;
+    if (this.#state === 'wanted' && !isDone())
+      await abortable(this.book.askUntil(this.#name, isDone, ms), signal);
   }
 
   /** For how long other processes' pledges keep a quorum from giving this one. Infinite if that is not known. */
@@ -47,12 +52,9 @@ export class Pledge {
     return this.#state === 'wanted' ? this.book.refusalMsOf(this.#name) : Infinity;
   }
 
-  /** Asks, and resolves to `refusalMs` when a quorum has responded, or after the time. */
-  async refusalMsWithin(ms: number): Promise<number> {
-    this.ask();
-    const isKnown = () => this.refusalMs < Infinity;
-    if (this.#state === 'wanted' && !isKnown()) await this.book.askUntil(this.#name, isKnown, ms);
-    return this.refusalMs;
+  /** Whether the responses so far settle whether a quorum pledges the name. */
+  get isSettled(): boolean {
+    return this.refusalMs === 0 || !this.book.mayBePledged(this.#name);
   }
 
   /** Starts the lease, if a quorum pledges the name. */
