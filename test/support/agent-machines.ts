@@ -32,6 +32,8 @@ export class AgentMachines {
   readonly failing = new Set<string>();
   /** The time that a check takes. */
   probeMs = 0;
+  /** The same for single targets. */
+  readonly probeMsOf = new Map<string, number>();
   /** Options for every start of an agent, and of a program. */
   agentOptions: (slot: number) => Partial<AgentOptions> = () => ({});
   programOptions: ClusterOptions = {};
@@ -180,14 +182,30 @@ export class Machine {
     return this.#world.group.pause(this.host);
   }
 
-  async ask(method: string, url: string, body?: object, headers: Record<string, string> = {}) {
+  /** The client closes its connection after `patienceMs`. The result is then the response that it has missed. */
+  async ask(
+    method: string,
+    url: string,
+    body?: object,
+    headers: Record<string, string> = {},
+    patienceMs = Number.POSITIVE_INFINITY,
+  ) {
+    const { runtime } = this.#world;
+    const closesAt = runtime.now() + patienceMs;
     const rawBody = body && Buffer.from(JSON.stringify(body));
     const incoming = {
       method,
       url,
       headers,
       rawBody,
-      socket: { remoteAddress: '127.0.0.1', once() {}, off() {} },
+      socket: {
+        remoteAddress: '127.0.0.1',
+        once() {},
+        off() {},
+        get readableEnded() {
+          return runtime.now() >= closesAt;
+        },
+      },
     };
     const response = responseOf(await this.#app.answer(incoming as never, { once() {} } as never));
     const text = await response.text();
@@ -201,7 +219,8 @@ export class Machine {
       openControl: (_url, { runtime } = {}) =>
         (this.controlStore ?? this.#world.controlStore).connect(this.host, runtime ?? this.#world.runtime),
       probe: async ({ tcp = '' }) => {
-        const { runtime, probeMs, failing } = this.#world;
+        const { runtime, probeMsOf, failing } = this.#world;
+        const probeMs = probeMsOf.get(tcp) ?? this.#world.probeMs;
         if (probeMs > 0) await runtime.sleep(probeMs);
         return failing.has(tcp) ? { status: 'critical', reason: 'ECONNREFUSED' } : undefined;
       },

@@ -20,6 +20,16 @@ export const isFirst = (held: Handle | undefined): boolean => held?.stamp === 0;
 export const placeOf = ({ handle, stamp, isStandby }: Handle): number =>
   isStandby ? handle : Math.max(handle, stamp);
 
+/**
+ * Whether the record is still the standby that the handle was given for. If not, a promotion with this handle may be a
+ * repeated one.
+ */
+export const isPromotable = (held: Handle, record: Handle | undefined): boolean =>
+  held.isStandby === true &&
+  record?.isStandby === true &&
+  record.handle === held.handle &&
+  record.stamp <= held.stamp;
+
 /** @throws DisgoverError `ERR_BAD_REQUEST`. */
 export function readHandle(text: string): Handle {
   const [, handle, stamp, standby] = /^([0-9a-z]{1,11})\.([0-9a-z]{1,11})(\.s)?$/.exec(text) ?? [];

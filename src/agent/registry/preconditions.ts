@@ -3,8 +3,8 @@
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import { type Contact, type ContactId, DisgoverError } from '../../index.js';
-import type { Given } from './contact-versions.js';
-import { type Handle, isFirst, placeOf, readHandle } from './handle.js';
+import { digestOf, type Given } from './contact-versions.js';
+import { type Handle, isFirst, isPromotable, placeOf, readHandle } from './handle.js';
 import { isShareable, type Parts } from './parts.js';
 import { clientsOf, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
@@ -87,10 +87,17 @@ export class Preconditions {
     if (record && isShareable(record) && !put?.isStandby && (parts.isShared(record) || addsTo(record)))
       return put || clientsOf(record).some(({ handle }) => handle === held.handle) ? record : undefined;
     const isOwn = held.handle === record?.handle;
-    // A late put from before a demotion has the place of the former primary.
-    if (isOwn && !(put && record.isStandby && !held.isStandby && !put.isStandby)) return record;
-    if (record !== undefined && !isOwn && !this.#replacesRecord(held, record)) throw superseded('this agent');
-    const rows = held.isStandby || (isFirst(held) && put?.isStandby) ? [] : rivals.primariesOf(id);
+    const isOfPrimary = put ? !put.isStandby : !held.isStandby;
+    // A late put from before a demotion keeps the place that its handle has.
+    const isLate = put && isOfPrimary && record?.isStandby && !isPromotable(held, record);
+    if (isOwn && !isLate) return record;
+    // A standby supersedes no primary, unless it has the primary's contact, which is a demotion.
+    const isInTheWay =
+      record &&
+      !isOwn &&
+      !(isOfPrimary && record.isStandby && (!put || digestOf(put.contact) !== record.digest));
+    if (isInTheWay && !this.#replacesRecord(held, record)) throw superseded('this agent');
+    const rows = !isOfPrimary && (held.isStandby || isFirst(held)) ? [] : rivals.primariesOf(id);
     const successor = rows.find((row) => !this.#replacesRow(held, row, put) && !addsTo(row));
     if (successor !== undefined) throw superseded(rivals.hostOf(successor));
     // A first put changes its predecessor's record, as a put without a handle does.

@@ -1,5 +1,6 @@
 // Registers or changes an entity: probes its new checks, chooses its version, and ends its rivals.
 
+import { sleep } from '../../base/runtime/sleep.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Health } from '../../cluster/directory/row-state.js';
@@ -27,10 +28,11 @@ import {
   nextVersion,
   withoutCopiedVersion,
 } from './contact-versions.js';
-import { type Handle, isFirst, readHandle, writeHandle } from './handle.js';
+import { type Handle, isFirst, isPromotable, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
 import { isOverfull, isShareable, type Parts, partFullError } from './parts.js';
 import { type Preconditions, superseded, type WriteOptions } from './preconditions.js';
+import { type FirstProbe, FirstProbes } from './probes/first-probes.js';
 import type { CheckPolicy } from './probes/policy.js';
 import type { Prober } from './probes/prober.js';
 import { type CheckChange, checksWithout, clientsOf, keptState, type RegistrationRecord } from './record.js';
@@ -78,6 +80,7 @@ export interface Registered extends Partial<Lease> {
 /** The checks of a put, and the first results that are known. */
 interface Checked extends CheckChange {
   readonly results: Map<Check, Health | undefined>;
+  readonly probes: FirstProbe[];
 }
 
 /** What the network knows of an id that the cluster does not list. */
@@ -112,12 +115,14 @@ export class Puts {
   readonly #records: Records;
   readonly #rivals: Rivals;
   readonly #preconditions: Preconditions;
+  readonly #firstProbes: FirstProbes;
 
   constructor(deps: PutsDeps) {
     this.#deps = deps;
     this.#records = deps.records;
     this.#rivals = deps.rivals;
     this.#preconditions = deps.preconditions;
+    this.#firstProbes = new FirstProbes(deps);
   }
 
   /** As `Registry.put`. */
@@ -142,6 +147,8 @@ export class Puts {
       if (withdrawing) await withdrawing;
       foundSet = await readSet?.();
     };
+    const mayBeDropped =
+      beginsLease(options) && (this.#records.get(id) !== undefined || this.#rivals.all(id).length > 0);
     const probe = () => {
       known = this.#otherWrites(id);
       const isListedLater = options.isDeclared && this.#records.get(id) === undefined;
@@ -152,6 +159,7 @@ export class Puts {
         this.#learnOwningKey(id),
         asking,
         read(),
+        mayBeDropped && this.#readConnections(),
       ]);
     };
     const write = () => {
@@ -161,7 +169,12 @@ export class Puts {
       return this.#put(given, checked, this.#againstOutside(id, outside, options), foundSet);
     };
     const mayWait =
-      checked.checks.length > 0 || rows.rules.isSigned(id) || mindsOutside || readSet || withdrawing;
+      checked.checks.length > 0 ||
+      rows.rules.isSigned(id) ||
+      mindsOutside ||
+      readSet ||
+      withdrawing ||
+      mayBeDropped;
     const { ended, ...registered } = await (mayWait
       ? order.runProbed(id, checked.checks, probe, write)
       : order.run(id, write));
@@ -169,6 +182,15 @@ export class Puts {
     // The client's next put may go to another agent, which must find this one's elements at the holders.
     if (readSet !== undefined) await this.#rivals.until(() => !isAnnouncing(id), HOST_MS);
     return registered;
+  }
+
+  /**
+   * A busy agent may get a request together with the end of its connection, and reads that end in the next turn of the event
+   * loop. The first timer can fire before this turn.
+   */
+  async #readConnections(): Promise<void> {
+    await sleep(this.#deps.runtime, 0);
+    await sleep(this.#deps.runtime, 0);
   }
 
   /** A renewal adds no elements, so it need not read its set. */
@@ -250,7 +272,7 @@ export class Puts {
     const checks = readChecks(check, more);
     // The machine may get an address of the configuration only later. Until then, the policy fails each probe.
     const remote = isDeclared ? undefined : this.#deps.policy.admit(checks, from);
-    return { checks, remote, results: new Map() };
+    return { checks, remote, results: new Map(), probes: [] };
   }
 
   async #put(
@@ -295,11 +317,13 @@ export class Puts {
     const winner = ended.find((rival) => !this.#wins(contact, rival));
     if (winner && isReturning && !held.isStandby) throw superseded(this.#rivals.hostOf(winner));
     if (winner) throw conflictWith(winner.contact.contact);
+    const replacesRecord = before && !before.isLapsed && !sharing && before.handle !== held?.handle;
+    if (replacesRecord || ended.length > 0) this.#dropIfAbandoned(checked, options);
     const tombstones = this.#rivals.tombstonesFor(ended, before !== undefined);
     if (tombstones.length > 0 || (ended.length > 0 && (!before || before.isStandby)))
       this.#preconditions.checkAdmitted();
-    // A standby has no place among the primaries. It gets one when it is promoted.
-    const keepsPlace = held !== undefined && !held.isStandby && !isStandby;
+    // A standby has no place among the primaries. It gets one when it is promoted, but only once.
+    const keepsPlace = held !== undefined && !isStandby && !isPromotable(held, before);
     const next = keepsPlace ? this.#stampAt(id, held, tombstones) : stamps.newPlace(id);
     const same = own?.contact === ownContact ? own : undefined;
     // A renewal keeps its stamp and is not gossiped. Other puts need a stamp above the tombstones in flight.
@@ -358,6 +382,19 @@ export class Puts {
     };
   }
 
+  /**
+   * A process that has given up its first put will not renew the lease. The one that it replaces would stop renewing too,
+   * so the name would end. @throws DisgoverError `ERR_REVISION_CONFLICT`.
+   */
+  #dropIfAbandoned({ probes }: Checked, options: PutOptions): void {
+    if (!beginsLease(options) || !options.isAbandoned?.()) return;
+    this.#firstProbes.keep(probes, 1_000 * (options.ttl ?? 0));
+    throw new DisgoverError(
+      'REVISION_CONFLICT',
+      'the client has closed its connection, so this put replaces no registration: keep it open until the response',
+    );
+  }
+
   /** A custom arbiter would drop either the set or a contact that is no set. @throws DisgoverError `ERR_BAD_CONTACT`. */
   #checkForm(given: Given, before: RegistrationRecord | undefined, foundSet: Contact | undefined): void {
     const { parts } = this.#deps;
@@ -385,13 +422,16 @@ export class Puts {
   #stampAt(id: ContactId, held: Handle, tombstones: readonly Tombstone[]): number {
     const { stamps } = this.#deps;
     const own = stamps.capped(id, isFirst(held) ? held.handle : held.stamp + 1);
-    return stamps.lowestFree(id, Math.max(own, (this.#records.get(id)?.stamp ?? 0) + 1), tombstones);
+    const record = this.#records.get(id);
+    // The stamp of a standby is no place. Passing it could also pass the place of a later process.
+    const least = record === undefined || record.isStandby ? own : Math.max(own, record.stamp + 1);
+    return stamps.lowestFree(id, least, tombstones);
   }
 
   /** Probes the new checks that have no initial status. Each result counts as soon as it is known. */
   async #probe(
     id: ContactId,
-    { checks, remote, results }: Checked,
+    { checks, remote, results, probes }: Checked,
     { authorize, handle }: PutOptions,
     given?: Given,
   ): Promise<void> {
@@ -403,7 +443,11 @@ export class Puts {
         : record;
     const fresh = checks.filter((check) => !check.ttl && !check.status && !keptState(known, check));
     await Promise.all(
-      fresh.map(async (check) => results.set(check, await this.#deps.prober.first(check, remote))),
+      fresh.map(async (check) => {
+        const probe = this.#firstProbes.begin(id, check, remote);
+        probes.push(probe);
+        results.set(check, await probe.result);
+      }),
     );
   }
 
@@ -471,6 +515,11 @@ export class Puts {
     const next = nextVersion(this.#deps.rows.host, { id, ...(data !== undefined && { data }) });
     return this.#rivals.decide(rival.contact, next).equals(next);
   }
+}
+
+/** Whether this is the first put of a process that has to renew its registration. */
+function beginsLease({ handle, ttl }: PutOptions): boolean {
+  return ttl !== undefined && handle !== undefined && isFirst(readHandle(handle));
 }
 
 /** The checks of the record that those of a put do not replace. @throws DisgoverError `ERR_BAD_CHECK`. */

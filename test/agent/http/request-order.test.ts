@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect } from 'chai';
+import sinon from 'sinon';
 import type { Agent } from '../../../src/agent/index.js';
 import { until } from '../../support/until.js';
 import { ask, start, untilWatchers } from './running-agent.js';
@@ -80,5 +82,26 @@ describe('pipelined requests', () => {
     resume?.();
     await until(() => agent.registry.size === 1);
     expect(await agent.metrics.text()).to.include('\ndisgover_watchers 0\n');
+  });
+});
+
+describe('a first put that arrives together with the end of its connection', () => {
+  let agent: Agent;
+  beforeEach(async () => {
+    agent = await start();
+  });
+  afterEach(() => agent.close());
+
+  it('replaces no registration', async () => {
+    await ask(agent, 'PUT /v1/names/web', { data: 'old' });
+    const { handle } = (await ask(agent, 'GET /v1/names/web/handle')).body;
+    const put = sinon.spy(agent.registry, 'put');
+    const socket = connect(Number(new URL(agent.http).port), '127.0.0.1');
+    await once(socket, 'connect');
+    socket.write(request('PUT /v1/names/web', { data: 'new', ttl: 30 }, `X-Disgover-Handle: ${handle}\r\n`));
+    socket.destroy();
+    await until(() => put.called);
+    expect(await put.firstCall.returnValue.catch(({ code }) => code)).to.equal('ERR_REVISION_CONFLICT');
+    expect((await ask(agent, 'GET /v1/names/web')).body.data).to.equal('old');
   });
 });

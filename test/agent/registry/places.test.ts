@@ -133,9 +133,11 @@ describe('the place of a process', () => {
   it(
     'is after that of an expired primary at the same agent, once it is promoted',
     story(async ({ a, sleep }) => {
-      const standby = handleOf(await put(a, 'api', { data: 'spare', standby: true }));
+      const spare = { data: 'spare', standby: true };
+      const first = handleOf(await put(a, 'api', spare));
       const primary = handleOf(await register(a, 'primary'));
       await sleep(11_000);
+      const standby = handleOf(await put(a, 'api', spare, first));
       const promoted = handleOf(await register(a, 'spare', standby));
       expect([await renew(a, primary), await renew(a, promoted)]).to.deep.equal([SUPERSEDED, 200]);
     }),
@@ -182,6 +184,116 @@ describe('the place of a process', () => {
         expect(outcome(await register(a, 'newer'))).to.equal(200);
       }),
     );
+});
+
+describe('a promotion that is repeated with the handle of the standby', () => {
+  const promote = async ({ a, b, sleep }: Story) => {
+    await put(a, 'api', { data: 'first' });
+    const standby = handleOf(await put(b, 'api', { data: 'spare', standby: true }));
+    await sleep(1_000);
+    const promoted = handleOf(await register(b, 'spare', standby));
+    await sleep(1_000);
+    return { standby, promoted };
+  };
+
+  for (const waitMs of [0, 12_000])
+    it(
+      `succeeds after ${waitMs} ms if nothing has followed`,
+      story(async (told) => {
+        const { standby } = await promote(told);
+        await told.sleep(waitMs);
+        const again = handleOf(await register(told.b, 'spare', standby));
+        await told.sleep(1_000);
+        expect([await renew(told.b, again), await told.agreed('api')]).to.eql([200, 'spare']);
+      }),
+    );
+
+  for (const newestAt of ['a', 'b'] as const)
+    for (const retryAt of ['a', 'b', 'c'] as const)
+      for (const before of ['lasts', 'has expired', 'was demoted'] as const)
+        it(
+          `is refused at ${retryAt} after a newer process at ${newestAt}, if the promotion ${before}`,
+          story(async (told) => {
+            const { b, sleep, agreed } = told;
+            const { standby, promoted } = await promote(told);
+            if (before === 'has expired') await sleep(12_000);
+            if (before === 'was demoted') await put(b, 'api', { data: 'spare', standby: true }, promoted);
+            await register(told[newestAt], 'newest');
+            await sleep(1_000);
+            expect(outcome(await register(told[retryAt], 'spare', standby))).to.equal(SUPERSEDED);
+            await sleep(1_000);
+            expect(await agreed('api')).to.equal('newest');
+          }),
+        );
+
+  it(
+    'yields to a newer process that returns after its lease has expired',
+    story(async (told) => {
+      const { a, b, sleep, agreed } = told;
+      const { standby } = await promote(told);
+      const newest = handleOf(await register(a, 'newest'));
+      await sleep(12_000);
+      await register(b, 'spare', standby);
+      await sleep(1_000);
+      expect(outcome(await register(a, 'newest', newest))).to.equal(200);
+      await sleep(1_000);
+      expect(await agreed('api')).to.equal('newest');
+    }),
+  );
+});
+
+describe('a standby that registers while the lease of the primary has expired', () => {
+  const spare = { data: 'spare', ttl: 10, standby: true };
+
+  for (const at of ['a', 'b'] as const)
+    it(
+      `yields at ${at} when the primary returns to a, and takes over when it ends`,
+      story(async (told) => {
+        const { a, sleep, agreed } = told;
+        const primary = handleOf(await register(a, 'primary'));
+        await sleep(12_000);
+        const standby = handleOf(await put(told[at], 'api', spare, await firstHandle(told[at])));
+        await sleep(1_000);
+        expect(await renew(a, primary)).to.equal('404 ERR_CONTACT_NOT_FOUND');
+        const again = handleOf(await register(a, 'primary', primary));
+        await sleep(1_000);
+        expect([await renew(a, again), await agreed('api')]).to.eql([200, 'primary']);
+        expect(outcome(await put(told[at], 'api', spare, standby))).to.equal(
+          at === 'a' ? '503 ERR_BUSY' : 200,
+        );
+        await remove(a, 'api', again);
+        await put(told[at], 'api', spare, standby);
+        await sleep(1_000);
+        expect(await agreed('api')).to.equal('spare');
+      }),
+    );
+
+  it(
+    'does not lend its place to an older process that replaces it',
+    story(async ({ a, b, sleep, agreed }) => {
+      const old = handleOf(await register(a, 'old'));
+      await sleep(12_000);
+      const next = handleOf(await register(b, 'new'));
+      await sleep(12_000);
+      await put(a, 'api', spare);
+      expect(outcome(await register(a, 'old', old))).to.equal(200);
+      await sleep(1_000);
+      expect(outcome(await register(b, 'new', next))).to.equal(200);
+      await sleep(1_000);
+      expect(await agreed('api')).to.equal('new');
+    }),
+  );
+});
+
+describe('a primary that another client has demoted', () => {
+  it(
+    'cannot register again',
+    story(async ({ a }) => {
+      const primary = handleOf(await register(a, 'primary'));
+      await put(a, 'api', { data: 'primary', standby: true });
+      expect(outcome(await register(a, 'primary', primary))).to.equal(SUPERSEDED);
+    }),
+  );
 });
 
 describe('a put that has not seen an earlier one', () => {

@@ -108,9 +108,9 @@ export class RealMachine extends Machine {
   }
 
   override async ask(...request: Parameters<Machine['ask']>): ReturnType<Machine['ask']> {
-    const [method, , body] = request;
+    const [method, url, body, headers] = request;
     const process = this.#process as AgentProcess;
-    if (method === 'GET') return process.ask(...request);
+    if (method === 'GET') return process.ask(method, url, body, headers);
     const { targets, world, tally, killAfterMs } = this.#scene;
     for (const { tcp: target } of checksOf(body ?? {}))
       if (target !== undefined) await targets.set(target, !world.failing.has(target));
@@ -119,7 +119,7 @@ export class RealMachine extends Machine {
       killed = this.stop();
     };
     const timer = killAfterMs === undefined ? undefined : setTimeout(kill, killAfterMs);
-    const answer = await process.ask(...request).catch((error) => {
+    const answer = await process.ask(method, url, body, headers).catch((error) => {
       if (killed === undefined) throw error;
     });
     clearTimeout(timer);
