@@ -128,10 +128,13 @@ export class SessionPool {
     return undefined;
   }
 
-  /** The time since the node's process has last sent a frame, if it has an active session. */
+  /**
+   * The time since the node's process has last sent a frame, if it has an active session. A guest's frames do not
+   * count: it keeps asking for admission, but serves no requests.
+   */
   msSinceFrameOf(node: EncodedContact): number | undefined {
     const sessions = [...this.active()].filter(
-      (session) => session.peer?.id === node.id && isSameProcess(session, node),
+      (session) => session.peer?.id === node.id && !session.isGuest && isSameProcess(session, node),
     );
     if (sessions.length === 0) return undefined;
     return Math.floor(this.now() - Math.max(...sessions.map(({ lastUsedAt }) => lastUsedAt)));
