@@ -8,7 +8,7 @@ import { Alarms } from '../base/runtime/alarms.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import type { Authority, AuthorityHost, JoinRequest, Standing } from '../cluster/control/authority.js';
 import { certifier, isCertified, publicKeyOf } from '../cluster/control/certificate.js';
-import { isCount, type LogPosition } from '../cluster/control/decisions.js';
+import { type Denial, isCount, type LogPosition } from '../cluster/control/decisions.js';
 import { isLiving } from '../cluster/members/state.js';
 import type { ControlBackend } from './backends/backend.js';
 import { checkRows, rowsAfter } from './decided-rows.js';
@@ -180,11 +180,11 @@ class StoredController implements Controller {
   ): Promise<Standing | undefined> {
     const { log } = this;
     if (!log?.isLeader) return undefined;
-    const { denied, approved, leader } = log.decided;
+    const { approved, leader } = log.decided;
     const { node } = request;
     const cause = this.#checkRoles(request);
     if (cause !== undefined) return { standing: 'refused', cause };
-    if (denied.has(node)) return { standing: 'refused' };
+    if (this.#isDenied(node)) return { standing: 'refused' };
     try {
       const isKnown = approved.has(node) || isCertified(leader?.key, node, certificate);
       const verdict = isKnown || ((await this.#options.admit?.(request)) ?? true);
@@ -212,6 +212,20 @@ class StoredController implements Controller {
 
   async covers(position: LogPosition): Promise<boolean> {
     return (await this.#running?.succession.covers(position).catch(() => false)) ?? false;
+  }
+
+  async takeDenials(from: ContactId, denials: readonly Denial[]): Promise<boolean> {
+    if (!this.log?.isLeader) return false;
+    const { log, verdicts } = this.#started();
+    if (memberOf(log.decided, from) === undefined || this.#isDenied(from)) return false;
+    try {
+      // The local copy may lag behind a restore.
+      await log.entries(log.decided.last);
+      await verdicts.restore(denials);
+      return log.isLeader;
+    } catch {
+      return false;
+    }
   }
 
   maySucceed({ at = Number.NEGATIVE_INFINITY }: LogPosition): boolean {
@@ -279,6 +293,13 @@ class StoredController implements Controller {
     return this.#acting();
   }
 
+  /** Also true if this node knows a denial that the log has lost, and that is not written again yet. */
+  #isDenied(node: ContactId): boolean {
+    const { host, log, verdicts } = this.#started();
+    const isLost = (denial: Denial) => denial.node === node && verdicts.isLost(denial);
+    return log.decided.denied.has(node) || [...host.denials()].some(isLost);
+  }
+
   /** Whether the node has the receipt of an admission that the log lacks, because a backup was restored. */
   #hasLost(node: ContactId, admitted: unknown): boolean {
     const { log } = this.#started();
@@ -294,7 +315,7 @@ class StoredController implements Controller {
     const { log } = this.#started();
     const entry = await log.append((state) =>
       // An operator may have denied the node meanwhile.
-      memberOf(state, node) === undefined && !state.denied.has(node)
+      memberOf(state, node) === undefined && !this.#isDenied(node)
         ? { type: 'join', node, roles }
         : undefined,
     );
@@ -344,17 +365,18 @@ class StoredController implements Controller {
   }
 
   /**
-   * The leader admits itself. At the beginning of an epoch it also admits the running members, and then
+   * The leader restores lost denials, and admits itself. At the beginning of an epoch it also admits the running members, and then
    * arranges the orders. Members hear of the epoch only after that, so that none of them loses its
    * membership.
    */
   async #openEpoch(): Promise<void> {
-    const { host, log, arranger } = this.#started();
+    const { host, log, arranger, verdicts } = this.#started();
     if (!log.isLeader || this.#isOpening) return;
     this.#isOpening = true;
     // Being in the member list does not prove an admission: a member without decisions lets every node in.
     const mayStay = (id: ContactId) => !this.isSelective || host.isAdmitted(id);
     try {
+      await verdicts.restore(host.denials());
       if (memberOf(log.decided, host.own.node) === undefined) await this.#letIn(host.own);
       for (let epoch = 0; epoch < log.epoch && !isArranged(log.decided); ) {
         epoch = log.epoch;
@@ -369,7 +391,7 @@ class StoredController implements Controller {
   }
 
   #review(): void {
-    const { alarms, host, log, departures } = this.#started();
+    const { alarms, host, log, departures, verdicts } = this.#started();
     alarms.after(POLL_MS, () => {
       this.#review();
       const gone = departures.review();
@@ -378,6 +400,9 @@ class StoredController implements Controller {
       // Another controller may have found the store full.
       if (host.controllers().some(({ health }) => health === 'degraded')) log.checkWrites();
       this.#endMemberships(gone).catch((error) => this.#onFault(error));
+      const { epoch, entry } = host.position() ?? {};
+      if (epoch === log.epoch && entry === log.decided.last)
+        verdicts.repeatUnpublished(host.denials()).catch((error) => this.#onFault(error));
     });
   }
 
@@ -401,11 +426,11 @@ class StoredController implements Controller {
   async #end(type: Leave['type'], { number, node, roles, approved }: ControlMember): Promise<void> {
     const { log } = this.#started();
     // A member that `admit` would make wait was admitted at an epoch's start or by an earlier release. The
-    // approval lets it return.
+    // approval lets it return. It is no new decision, so it must not supersede a denial that the log has lost.
     if (approved || (await this.#wouldWait({ node, roles })))
       await log.append((state) =>
         state.members.has(number) && !state.approved.has(node) && !state.denied.has(node)
-          ? { type: 'approve', node }
+          ? { type: 'approve', node, decidedAt: state.lastVerdicts.get(node)?.at ?? 0 }
           : undefined,
       );
     await log.append(({ members }) => (members.has(number) ? { type, member: number } : undefined));

@@ -2,12 +2,15 @@
 // rows from the same entries.
 
 import { DisgoverError } from '../base/errors.js';
+import type { ContactId } from '../base/id/contact-id.js';
 import type { Certify } from '../cluster/control/certificate.js';
 import {
   admittedRow,
+  deniedRow,
   endedRow,
   lastRow,
   lastRowNumber,
+  liftedRow,
   ROWS_OF_ONE,
   rowNumber,
   systemRow,
@@ -84,8 +87,14 @@ function encode(
     case 'join': {
       const { node, roles } = decision;
       const receipt = state.members.has(number) ? certify?.(node, number) : undefined;
-      return [admittedRow(first, { member: number, node, roles, receipt })];
+      return [
+        admittedRow(first, { member: number, node, roles, receipt }),
+        ...verdictRows(node, number, first + 1, state),
+      ];
     }
+    case 'approve':
+    case 'deny':
+      return verdictRows(decision.node, number, first, state);
     case 'leave':
     case 'remove':
       return [endedRow(first, decision.member)];
@@ -100,4 +109,11 @@ function encode(
     default:
       return [];
   }
+}
+
+/** The row of the node's denial, or its end, if the entry with this number is the last verdict on the node. */
+function verdictRows(node: ContactId, number: number, row: number, state: ControlState): readonly Row[] {
+  const verdict = state.lastVerdicts.get(node);
+  if (verdict?.number !== number) return [];
+  return [state.denied.has(node) ? deniedRow(row, { node, at: verdict.at }) : liftedRow(row, node)];
 }

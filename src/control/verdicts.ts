@@ -2,7 +2,8 @@
 // it and passes it to the leader through the store. The leader writes it to the log.
 
 import { DisgoverError } from '../base/errors.js';
-import { parseContactId } from '../base/id/contact-id.js';
+import { type ContactId, parseContactId } from '../base/id/contact-id.js';
+import type { Denial } from '../cluster/control/decisions.js';
 import type { ControlLog } from './log/control-log.js';
 import type { Verdict } from './log/replica.js';
 import { isApproved, memberOf } from './log/state.js';
@@ -33,6 +34,33 @@ export class Verdicts {
     if (memberOf(this.#log.decided, id) === undefined && !this.#log.decided.approved.has(id))
       throw new DisgoverError('MEMBER_NOT_FOUND', `${node} is not a member`);
     await this.deny(node);
+  }
+
+  /** Whether the log lacks the denial, and has no later verdict on its node. The leader is never denied. */
+  isLost({ node, at }: Denial): boolean {
+    const { lastVerdicts, leader } = this.#log.decided;
+    return node !== leader?.node && at > (lastVerdicts.get(node)?.at ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** At the leader, writes the denials that the log has lost. @throws as `append` of the log. */
+  async restore(denials: Iterable<Denial>): Promise<void> {
+    for (const denial of [...denials].filter((one) => this.isLost(one))) {
+      const { node, at: decidedAt } = denial;
+      await this.#log.append(() => (this.isLost(denial) ? { type: 'deny', node, decidedAt } : undefined));
+      await this.#removeIfDenied(node);
+    }
+  }
+
+  /**
+   * At the leader, repeats the denials that have no row among `published`, because a controller of an earlier release
+   * has published their entries. @throws as `append` of the log.
+   */
+  async repeatUnpublished(published: Iterable<Denial>): Promise<void> {
+    const nodes = new Set(Array.from(published, ({ node }) => node));
+    for (const node of [...this.#log.decided.denied.keys()].filter((one) => !nodes.has(one)))
+      await this.#log.append(({ denied, lastVerdicts }) =>
+        denied.has(node) ? { type: 'deny', node, decidedAt: lastVerdicts.get(node)?.at ?? 0 } : undefined,
+      );
   }
 
   /** At the leader, writes the decisions that other controllers have accepted to the log. Never rejects. */
@@ -91,8 +119,12 @@ export class Verdicts {
       return;
     }
     await this.#log.append(({ denied }) => (denied.has(node) ? undefined : { type: 'deny', node }));
+    await this.#removeIfDenied(node);
+  }
+
+  async #removeIfDenied(node: ContactId): Promise<void> {
     await this.#log.append((state) => {
-      const member = memberOf(state, node);
+      const member = state.denied.has(node) ? memberOf(state, node) : undefined;
       return member && { type: 'remove', member: member.number };
     });
   }

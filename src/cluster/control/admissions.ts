@@ -30,6 +30,7 @@ import type { Pass } from './greeting.js';
 import { JoinHandler, requestIn } from './join-handler.js';
 import { JoinRequester } from './join-requester.js';
 import { LeaderSearch } from './leader-search.js';
+import { LostDenials } from './lost-denials.js';
 import type { Guest } from './pending-joins.js';
 import { UnconfirmedPositions } from './unconfirmed-positions.js';
 
@@ -160,7 +161,8 @@ export class Admissions {
       isSeed,
       askToJoin: () => this.turnedAway('ERR_GUEST'),
     });
-    this.#running = { alarms, joinRequester, search };
+    const lostDenials = new LostDenials({ ...shared, own: contact.id, decisions, authority, controllers });
+    this.#running = { alarms, joinRequester, search, lostDenials };
     search.review();
     if (!this.gate.isOpen) host().judge();
   }
@@ -185,6 +187,7 @@ export class Admissions {
     // A controller that has become a member here confirms or replaces the stored decisions.
     this.gate.isCurrent ||= !wasLed && this.#controllers.isLed;
     this.#running.search.review(runOf(member) !== runOf(before));
+    this.#running.lostDenials.review();
     this.#deps.onView();
   }
 
@@ -195,6 +198,7 @@ export class Admissions {
     if (member !== undefined && receipt !== undefined) this.#admitted = { member, receipt };
     authority?.onDecided?.();
     this.#running?.search.review();
+    this.#running?.lostDenials.review();
     if (this.#hasLooked && !this.gate.isAdmitted(contact.id)) this.#running?.joinRequester.resume();
     onView();
   }
@@ -213,6 +217,7 @@ export class Admissions {
     this.#running?.alarms.clear();
     this.#running?.joinRequester.end();
     this.#running?.search.end();
+    this.#running?.lostDenials.end();
     this.#founding?.end();
     return this.#deps.authority?.close();
   }
@@ -224,6 +229,7 @@ export class Admissions {
       runtime: host().runtime,
       members: () => [...members().list].map((member) => memberOf(member, this.#deps.graceEndOf(member))),
       isAdmitted: (node) => decisions.admitted(node) !== undefined,
+      denials: () => decisions.denials,
       guests: () => this.guests,
       cluster: () => decisions.system?.cluster,
       position: () => decisions.position,
@@ -299,7 +305,7 @@ export class Admissions {
 
   /** Trusts a peer that the known decisions do not list, if its answer shows that it has newer ones. */
   #onAnswer(peer: ContactId, answer: Contact): void {
-    const { decisions, authority, members, forgetDecisions, judge } = this.#deps;
+    const { decisions, authority, members, judge } = this.#deps;
     const { gate } = this;
     // Drops the receipt. Otherwise it would readmit this node if a restored backup lacked the denial.
     if (answer.standing === 'refused') this.#admitted = undefined;
@@ -310,13 +316,22 @@ export class Admissions {
     const isLastMember = answer.standing === 'member' && authority !== undefined && !decisions.system;
     if (lineage === undefined) return isLastMember && gate.isGuest(peer) ? this.#trust(peer) : undefined;
     // The stored decisions are those of a cluster that this node has left.
-    if (!gate.isCurrent && decisions.system && !areRelated(decisions.system, lineage)) forgetDecisions();
+    if (!gate.isCurrent && decisions.system && !areRelated(decisions.system, lineage))
+      this.#leaveCluster(answer);
     // The decisions may have removed the peer since it was asked.
     const needsReason = gate.hasCurrentDecisions || members().list.get(peer)?.state === 'left';
     if (needsReason && !this.#isAhead(peer, theirs, answer.certificate)) return;
     if (answer.standing !== 'member') this.turnedAway('ERR_GUEST');
     else if (gate.isGuest(peer)) this.#trust(peer);
     else if (!gate.isOpen) judge();
+  }
+
+  /** Forgets the stored decisions. Their denials still apply if one of their members leads the new cluster. */
+  #leaveCluster({ leader }: Contact): void {
+    const { decisions, forgetDecisions } = this.#deps;
+    const isSuccessor = decisions.admitted(leader as ContactId) !== undefined;
+    forgetDecisions();
+    if (!isSuccessor) decisions.vanished.clear();
   }
 
   /** Whether to believe that the peer has later decisions. A node with a leader gets them from the leader. */
@@ -341,4 +356,5 @@ interface Running {
   readonly alarms: Alarms;
   readonly joinRequester: JoinRequester;
   readonly search: LeaderSearch;
+  readonly lostDenials: LostDenials;
 }

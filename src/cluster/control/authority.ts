@@ -4,7 +4,7 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Batch } from '../directory/batch.js';
 import type { Member } from '../member.js';
-import type { LogPosition } from './decisions.js';
+import type { Denial, LogPosition } from './decisions.js';
 import type { Guest } from './pending-joins.js';
 
 export interface JoinRequest {
@@ -31,6 +31,8 @@ export interface AuthorityHost {
    * Whether the decisions that this node knows list the node as a member. Their log may have been lost since.
    */
   isAdmitted(node: ContactId): boolean;
+  /** The denials among the decisions that this node knows. Their log may have been lost since. */
+  denials(): Iterable<Denial>;
   /** Waiting nodes that have asked this node. The leader has all of them. */
   guests(): readonly Guest[];
   /** The id of the control plane's cluster, as far as this node knows. */
@@ -74,6 +76,11 @@ export interface Authority {
   certificate?(): string | undefined;
   /** Resolves to whether the log includes a position; if not, begins a later epoch. Never rejects. */
   covers?(position: LogPosition): Promise<boolean>;
+  /**
+   * Denies the nodes again, unless the log has later decisions about them. Resolves to false if this controller does
+   * not lead or cannot write, or if `from` is no member. Never rejects.
+   */
+  takeDenials?(from: ContactId, denials: readonly Denial[]): Promise<boolean>;
   /** Whether this control plane may take over the members of another cluster, which have lost theirs. */
   maySucceed?(position: LogPosition): boolean;
   /** The result of `position` has changed. */

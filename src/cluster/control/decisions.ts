@@ -1,11 +1,13 @@
-// The decisions of the control plane at each member: a row for the cluster, and a row for each admitted node.
+// The decisions of the control plane at each member: a row for the cluster, and one for each admitted or denied node.
 //
 // A decision is an entry of the controllers' log, such as the admission of a node. An epoch is a generation
 // of that log. A new epoch begins when, for example, a backup is restored, and supersedes the earlier ones.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import { Refusal } from '../../base/errors.js';
+import { base64Of } from '../../base/id/base64.js';
 import { type ContactId, checkContactId, idOf } from '../../base/id/contact-id.js';
+import { keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
@@ -54,9 +56,21 @@ export interface Admitted {
   readonly receipt?: string | undefined;
 }
 
+/** An operator's decision to keep a node out. Members keep it, so that it outlives the store. */
+export interface Denial {
+  readonly node: ContactId;
+  /** When it was decided, in milliseconds since the Unix epoch. Of two decisions about a node, the later one counts. */
+  readonly at: number;
+}
+
+/** The limit on denials that wait for a leader. Further ones are left to other members. */
+const MAX_VANISHED = 100_000;
+
 const SYSTEM = idOf('disgover cluster');
 const LAST = idOf('disgover last');
 const idOfMember = (member: number) => idOf(`disgover member ${member}`);
+// A node's id may be too long for a name.
+const idOfDenial = (node: ContactId) => idOf(`disgover denied ${base64Of(keyOfId(node))}`);
 
 /** The limit on rows of one decision. */
 export const ROWS_OF_ONE = 64;
@@ -73,8 +87,13 @@ export const lastRow = ({ epoch, entry, at }: Omit<LogPosition, 'cluster' | 'for
 export const admittedRow = (number: number, admitted: Admitted): Row =>
   rowOf(number, { id: idOfMember(admitted.member), ...admitted });
 export const endedRow = (number: number, member: number): Row => ({ number, id: idOfMember(member) });
+export const deniedRow = (number: number, denied: Denial): Row =>
+  rowOf(number, { id: idOfDenial(denied.node), denied });
+export const liftedRow = (number: number, node: ContactId): Row => ({ number, id: idOfDenial(node) });
 
 export class Decisions {
+  /** Denials whose rows have ended or were replaced by older ones, until a leader has seen them. */
+  readonly vanished = new Set<Denial>();
   readonly #now: () => number;
   readonly #upTo: () => number;
   #system: System | undefined;
@@ -84,6 +103,8 @@ export class Decisions {
   // By the ids of their rows, and by their nodes. Bounded by the rows of the directory.
   readonly #rows = new Map<ContactId, Admitted>();
   readonly #nodes = new Map<ContactId, Admitted>();
+  // By the ids of their rows.
+  readonly #denials = new Map<ContactId, Denial>();
 
   /** `upTo`: the number up to which the rows are known. */
   constructor(now: () => number, upTo: () => number) {
@@ -127,6 +148,10 @@ export class Decisions {
     return this.#nodes.get(node);
   }
 
+  get denials(): Iterable<Denial> {
+    return this.#denials.values();
+  }
+
   /** The node with a member number. */
   nodeOf(member: number): ContactId | undefined {
     return this.#rows.get(idOfMember(member))?.node;
@@ -140,6 +165,8 @@ export class Decisions {
       const said = row.contact?.contact;
       if (id === SYSTEM) this.#decided(said && (systemIn(said) ?? this.#system));
       else if (id === LAST) this.#last = row;
+      else if (said?.denied !== undefined || this.#denials.has(id))
+        this.#takeDenial(id, denialIn(said?.denied));
       else this.#take(id, said && admittedIn(said));
     }
     // Without a control plane, every node is a member.
@@ -150,6 +177,14 @@ export class Decisions {
     if (system?.epoch !== this.#system?.epoch) this.#epochSince = this.#now();
     this.#system = system;
     this.#wasControlled ||= system !== undefined;
+  }
+
+  #takeDenial(id: ContactId, denial: Denial | undefined): void {
+    const before = this.#denials.get(id);
+    const hasVanished = before !== undefined && (denial === undefined || denial.at < before.at);
+    if (hasVanished && this.vanished.size < MAX_VANISHED) this.vanished.add(before);
+    if (denial === undefined) this.#denials.delete(id);
+    else this.#denials.set(id, denial);
   }
 
   #take(id: ContactId, admitted: Admitted | undefined): void {
@@ -205,6 +240,11 @@ function admittedIn({ member, node, roles, receipt }: Contact): Admitted | undef
     roles: roles.filter((role) => typeof role === 'string'),
     ...(typeof receipt === 'string' && { receipt }),
   };
+}
+
+export function denialIn(value: unknown): Denial | undefined {
+  const { node, at } = Object(value);
+  return isId(node) && Number.isSafeInteger(at) ? { node, at } : undefined;
 }
 
 export const isCount = (value: unknown): value is number =>

@@ -8,7 +8,7 @@ import { itemBytes, readItems } from '../wire/codec.js';
 import type { Authority, JoinRequest } from './authority.js';
 import { isCertified } from './certificate.js';
 import type { Controllers } from './controllers.js';
-import { areRelated, type Decisions, positionIn } from './decisions.js';
+import { areRelated, type Decisions, denialIn, positionIn } from './decisions.js';
 import type { Gate } from './gate.js';
 import { PendingJoins } from './pending-joins.js';
 
@@ -45,6 +45,7 @@ export class JoinHandler {
   answer(ask: EncodedContact): Promise<EncodedContact> | undefined {
     const { decisions, authority } = this.#deps;
     const { system } = decisions;
+    if (Array.isArray(ask.contact.denials)) return this.#takeDenials(ask.id, ask.contact.denials);
     // The decisions of a former member are out of date.
     if (system === undefined || (authority === undefined && this.#deps.isOutside())) return undefined;
     const [belongsTo, position] = [ask.contact.belongsTo, ask.contact.position].map(positionIn);
@@ -73,6 +74,13 @@ export class JoinHandler {
       position: isMember ? decisions.position : undefined,
       certificate: authority?.certificate?.(),
     });
+  }
+
+  /** Such an `ask` is no request for admission, and is not forwarded. */
+  async #takeDenials(id: ContactId, given: readonly unknown[]): Promise<EncodedContact> {
+    const denials = given.flatMap((value) => denialIn(value) ?? []);
+    const hasDenials = (await this.#deps.authority?.takeDenials?.(id, denials)) === true;
+    return EncodedContact.from({ id, hasDenials });
   }
 
   /** If no controller can decide, the node waits as a guest. */

@@ -52,14 +52,20 @@ export interface Leave {
   readonly member: number;
 }
 
+/** An entry that may repeat an earlier decision. */
+export interface Repeated {
+  /** Present if it does: the time of that decision, like `at`. */
+  readonly decidedAt?: number;
+}
+
 /** A node is admitted whenever it asks, until a later `deny` of this node. */
-export interface Approve {
+export interface Approve extends Repeated {
   readonly type: 'approve';
   readonly node: ContactId;
 }
 
 /** A node may not become a member until a later `approve` or `join` of this node. */
-export interface Deny {
+export interface Deny extends Repeated {
   readonly type: 'deny';
   readonly node: ContactId;
 }

@@ -1,7 +1,7 @@
 // Computes the current state from the entries of a log. Pure: no clock, no store.
 
 import type { ContactId } from '../../base/id/contact-id.js';
-import type { Arranged, Join, LeaderSettings, LogEntry } from './entry.js';
+import type { Arranged, Join, LeaderSettings, LogEntry, Repeated, Stamp } from './entry.js';
 
 export interface ControlMember extends Omit<Join, 'type'> {
   /** From 1, and never reused. */
@@ -26,6 +26,11 @@ export interface ControlState {
   readonly approved: ReadonlyMap<ContactId, number>;
   /** Denied nodes, with the numbers of their `deny` entries. */
   readonly denied: ReadonlyMap<ContactId, number>;
+  /**
+   * For each node that was approved or denied, the number of the last such entry and the time of its decision.
+   * Compaction keeps the entries of denials and approvals that still apply, but not a mere `join` that ended a denial.
+   */
+  readonly lastVerdicts: ReadonlyMap<ContactId, { readonly number: number; readonly at: number }>;
   /** Orders by name. They may contain members that have left, until the leader has updated them. */
   readonly orders: ReadonlyMap<string, Arranged>;
   /** For each order, also ended ones, the number of the last entry that names it. */
@@ -51,9 +56,10 @@ export class StateMachine implements ControlState {
   former: readonly string[] = [];
   // Bounded by the members of the cluster.
   readonly members = new Map<number, ControlMember>();
-  // Both are bounded by the decisions of operators.
+  // These are bounded by the decisions of operators.
   readonly approved = new Map<ContactId, number>();
   readonly denied = new Map<ContactId, number>();
+  readonly lastVerdicts = new Map<ContactId, { readonly number: number; readonly at: number }>();
   // Bounded by the names that orders can have.
   readonly orders = new Map<string, Arranged>();
   readonly arranged = new Map<string, number>();
@@ -78,14 +84,16 @@ export class StateMachine implements ControlState {
       case 'join': {
         const { type: _type, epoch: _epoch, term: _term, at: _at, ...member } = entry;
         this.members.set(number, member);
-        this.denied.delete(entry.node);
+        if (this.denied.delete(entry.node) || entry.approved) this.#addVerdict(entry);
         return;
       }
       case 'approve':
+        this.#addVerdict(entry);
         this.approved.set(entry.node, number);
         this.denied.delete(entry.node);
         return;
       case 'deny':
+        this.#addVerdict(entry);
         this.denied.set(entry.node, number);
         this.approved.delete(entry.node);
         return;
@@ -100,6 +108,13 @@ export class StateMachine implements ControlState {
           else this.orders.set(name, order);
         }
     }
+  }
+
+  /** A new decision is later than the one before it, even if the clock of its leader is behind. */
+  #addVerdict({ node, number, at, decidedAt }: Stamp & Repeated & Pick<Join, 'node'>): void {
+    const earliest = (this.lastVerdicts.get(node)?.at ?? 0) + 1;
+    const isRepeated = decidedAt !== undefined && Number.isSafeInteger(decidedAt);
+    this.lastVerdicts.set(node, { number, at: isRepeated ? decidedAt : Math.max(at, earliest) });
   }
 }
 

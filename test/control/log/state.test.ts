@@ -44,10 +44,13 @@ function logOf(decisions: readonly Decision[]): LogEntry[] {
   });
 }
 
-/** Maps as lists in the order of their keys. */
-const shown = (state: ControlState) =>
+/** Maps as lists in the order of their keys. Of the last verdicts, compaction keeps only those that still apply. */
+const shown = ({ lastVerdicts, ...state }: ControlState) =>
   Object.fromEntries(
-    Object.entries(state).map(([name, value]) => [
+    Object.entries({
+      ...state,
+      deniedAt: new Map([...lastVerdicts].filter(([node]) => state.denied.has(node))),
+    }).map(([name, value]) => [
       name,
       value instanceof Map ? [...value].sort(([a], [b]) => (a < b ? -1 : 1)) : value,
     ]),
@@ -73,6 +76,7 @@ describe('the fold of a log', () => {
       members: [[4, { number: 4, node: idOf('y'), roles: [] }]],
       approved: [],
       denied: [],
+      deniedAt: [],
       former: [],
       orders: [],
       arranged: [],
@@ -88,6 +92,18 @@ describe('the fold of a log', () => {
       ]),
     );
     expect([...state.denied]).to.deep.equal([[idOf('y'), 3]]);
+  });
+
+  it('has each verdict on a node later than the one before, unless it repeats one', () => {
+    const node = idOf('x');
+    const entries = logOf([
+      { type: 'deny', node, decidedAt: 50_000 },
+      { type: 'approve', node },
+      { type: 'approve', node, decidedAt: 50_001 },
+      { type: 'deny', node },
+    ]);
+    const times = [2, 3, 4, 5].map((last) => stateOf(entries.slice(0, last)).lastVerdicts.get(node)?.at);
+    expect(times).to.deep.equal([50_000, 50_001, 50_001, 50_002]);
   });
 
   it('is the same whether it is made at once or in two parts', () => {

@@ -1,0 +1,92 @@
+// Gives the leader the denials that have vanished from this member's decisions.
+//
+// A denial vanishes when an operator approves the node, but also when the store was lost or restored. Only the log
+// can tell which, so the leader decides whether to deny the node again.
+
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { jittered } from '../../base/runtime/random.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Authority } from './authority.js';
+import type { Decisions, Denial } from './decisions.js';
+import { askPeer } from './join-handler.js';
+
+const RETRY_MS = 1_000;
+/** So many fit into a contact, even with the longest ids. */
+const DENIALS_AT_ONCE = 6;
+
+export interface LostDenialsDeps {
+  readonly alarms: Alarms;
+  readonly host: ExtensionHost;
+  readonly own: ContactId;
+  readonly decisions: Decisions;
+  readonly authority: Authority | undefined;
+  /** The living controllers that can decide. */
+  readonly controllers: () => readonly EncodedContact[];
+}
+
+/** `unsupported`: the leader is of a release that does not take denials. */
+type Outcome = 'taken' | 'failed' | 'unsupported';
+
+export class LostDenials {
+  readonly #deps: LostDenialsDeps;
+  /** The leadership that does not take denials. They wait for the next one. */
+  #unsupported: string | undefined;
+  #isRunning = false;
+  #isEnded = false;
+
+  constructor(deps: LostDenialsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it when controllers or decisions change. */
+  review(afterMs = 0): void {
+    if (this.#isRunning || this.#leader() === undefined) return;
+    const { alarms, host } = this.#deps;
+    this.#isRunning = true;
+    alarms.after(afterMs, async () => {
+      // The host throws if the node has closed meanwhile.
+      const outcome = await this.#send().catch(() => 'failed');
+      this.#isRunning = false;
+      this.review(outcome === 'failed' ? jittered(host.runtime, RETRY_MS, 0.5) : 0);
+    });
+  }
+
+  end(): void {
+    this.#isEnded = true;
+  }
+
+  get #leadership(): string {
+    const { cluster, epoch, term } = this.#deps.decisions.system ?? {};
+    return `${cluster} ${epoch} ${term}`;
+  }
+
+  /** The leader, if there are denials that it would take from this node. */
+  #leader(): EncodedContact | undefined {
+    const { own, decisions, controllers } = this.#deps;
+    if (this.#isEnded || decisions.vanished.size === 0 || decisions.admitted(own) === undefined)
+      return undefined;
+    if (this.#unsupported === this.#leadership) return undefined;
+    return controllers().find(({ id }) => id === decisions.system?.leader);
+  }
+
+  async #send(): Promise<Outcome> {
+    const { decisions } = this.#deps;
+    const [leader, leadership] = [this.#leader(), this.#leadership];
+    if (leader === undefined) return 'failed';
+    const denials = [...decisions.vanished].slice(0, DENIALS_AT_ONCE);
+    const outcome = await this.#give(leader, denials);
+    if (outcome === 'taken') for (const denial of denials) decisions.vanished.delete(denial);
+    if (outcome === 'unsupported') this.#unsupported = leadership;
+    return outcome;
+  }
+
+  async #give(leader: EncodedContact, denials: readonly Denial[]): Promise<Outcome> {
+    const { host, own, authority } = this.#deps;
+    if (leader.id === own) return (await authority?.takeDenials?.(own, denials)) ? 'taken' : 'failed';
+    const answer = await askPeer(host, leader.contact, EncodedContact.from({ id: own, denials }));
+    if (answer === undefined || answer.hasDenials === false) return 'failed';
+    return answer.hasDenials === true ? 'taken' : 'unsupported';
+  }
+}
