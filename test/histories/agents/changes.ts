@@ -18,7 +18,7 @@ export async function stop(scene: AgentScene, machine: Machine, choose: Choose, 
     machine.disk.fault === undefined && scene.now > (scene.heardAt.get(machine) ?? 0) + STORED_MS;
   scene.note(machine, graceMs > 0 ? 'close with a grace period' : how);
   machine.graceMs ||= graceMs;
-  scene.control?.decisions.staying.delete(machine.node.id);
+  scene.control?.decisions.stop(machine.node.id);
   await machine.stop(how, { graceMs });
   if (machine.kind === 'program') scene.model.restore(machine.slot, []);
   else if (!isStored) scene.model.forget(machine.slot);
@@ -36,11 +36,11 @@ export async function start(scene: AgentScene, machine: Machine, choose?: Choose
     model.restore(machine.slot, backup.entries);
   }
   // Between two runs only the wall clock tells how much of a lease is left. In maintenance, or with
-  // a grace period, it may begin anew.
+  // a grace period, or for a part of a set without leases, it may begin anew.
   for (const entry of model.entries)
     if (
       entry.slot === machine.slot &&
-      (machine.clockMs !== 0 || machine.graceMs > 0 || entry.isOut) &&
+      (machine.clockMs !== 0 || machine.graceMs > 0 || entry.isOut || (scene.isGrowing && entry.leaseMs)) &&
       (entry.leaseMs ?? entry.heartbeatMs)
     )
       entry.isStateUnsure = true;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { Family } from '../runner.js';
 import { changes, start } from './changes.js';
 import { checkControl, checkTerms } from './control/checks.js';
-import { controlSteps, operate } from './control/steps.js';
+import { controlSteps, operate, removalSteps } from './control/steps.js';
 import { grace } from './grace.js';
 import { historyOf, type Kind } from './history.js';
 import { loss } from './losses.js';
@@ -48,6 +48,7 @@ const actions: Record<Kind, Action> = {
   ...writes,
   ...changes,
   ...controlSteps,
+  ...removalSteps(settle),
   loss,
   grace,
   reboot,

@@ -43,6 +43,8 @@ const controlWeights = {
   approve: 7,
   deny: 4,
   remove: 3,
+  expel: 2,
+  outdatedStore: 3,
   newKey: 4,
   storeCut: 3,
   storeFull: 1,

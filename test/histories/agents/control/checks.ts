@@ -11,6 +11,8 @@ const SHARDS = 64;
 /** A time-out may end a membership at any moment. Within this time the orders follow, and all members know. */
 const SPREAD_MS = 5_000;
 
+const UNKNOWN_NAMES = Array.from({ length: 6 }, (_, i) => `unknown-${i}`);
+
 const isLiving = ({ state }: { readonly state: string }) => state === 'alive' || state === 'suspect';
 const stateOf = ({ slot, cluster }: Machine) => `${slot} is ${cluster.control.state}`;
 
@@ -36,6 +38,14 @@ export async function checkControl(scene: AgentScene, plane: ControlPlane): Prom
   assert(scene.now >= plane.changedAt + SPREAD_MS, 'the store does not come to rest');
   for (const machine of running) if (!members.includes(machine)) scene.outsiders.add(machine);
   for (const { node } of members) plane.decisions.staying.add(node.id);
+  if (members.length > 1 && members.length < running.length) await Promise.all(members.map(checkAbsence));
+}
+
+/** Nodes that are kept out are no holders, so a find does not wait for them. */
+async function checkAbsence({ slot, node }: Machine): Promise<void> {
+  const finds = UNKNOWN_NAMES.map((name) => node.find({ name }).catch(({ code }) => code));
+  for (const found of await Promise.all(finds))
+    assert(found === undefined, `a find of an unknown name gives ${found} at ${slot}`);
 }
 
 /** The decisions at the leader, which must be those in the store. */
@@ -67,6 +77,14 @@ function checkDecisions(
     const logged = denied.has(node) ? 'denies' : 'does not deny';
     assert(isPossible, `the log ${logged} ${name}, which is ${verdicts.join(' or ')}`);
     assert(!(denied.has(node) && numbers.has(node)), `the log denies ${name} and has it as a member`);
+  }
+  for (const [node, witnesses] of decisions.witnesses) {
+    const witness = scene.running.find(({ node: { id } }) => witnesses.has(id) && numbers.has(id));
+    if (witness !== undefined)
+      assert(
+        denied.has(node),
+        `the log has lost the denial of ${plane.named(node)}, which ${witness.slot} knew`,
+      );
   }
   decisions.settle((node) => denied.has(node));
   for (const machine of scene.running.filter(({ node }) => !denied.has(node.id))) {

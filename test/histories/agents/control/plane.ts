@@ -48,9 +48,12 @@ export class ControlPlane {
     scene.world.programOptions = { requireControl: true };
     scene.world.controlStore.onChange = ({ puts, deletes }) => {
       this.changedAt = scene.now;
-      for (const { key, value } of puts)
-        if (key.startsWith('log/') && JSON.parse(value).type === 'leave')
-          this.#ended.add(JSON.parse(value).member);
+      for (const { key, value } of puts) {
+        const entry = key.startsWith('log/') ? JSON.parse(value) : {};
+        if (entry.type === 'leave') this.#ended.add(entry.member);
+        // A leader does not deny itself.
+        if (entry.type === 'lead') this.decisions.witnesses.delete(entry.node);
+      }
       const written = puts.filter(({ key }) => key !== 'last').map(({ key, value }) => `${key} = ${value}`);
       for (const text of [...written, ...deletes.map((key) => `${key} is deleted`)])
         scene.trace(undefined, `store: ${this.named(text)}`);

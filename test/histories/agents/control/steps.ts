@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { DisgoverError } from '../../../../src/base/errors.js';
 import type { Machine } from '../../../support/agent-machines.js';
 import type { Choose } from '../../../support/choose.js';
-import { start, stop } from '../changes.js';
+import { changes, start, stop } from '../changes.js';
 import type { AgentScene } from '../scene.js';
 import type { Action } from '../writes.js';
 import { type ControlPlane, isAdmitted } from './plane.js';
@@ -13,6 +13,11 @@ import { type ControlPlane, isAdmitted } from './plane.js';
 const LOOKS_MS = [20_000, 30_000, 40_000];
 /** A member that has left loses its membership after 10 s, a dead one after 10 min. */
 const WAITS_MS = [...Array<number>(6).fill(20_000), 70_000, 70_000, 630_000];
+
+/** Within this time, the members hear of a decision if all links work. */
+const SPREAD_MS = 3_000;
+/** After most faults, the members are one cluster again within this time. */
+const RECOVERY_MS = 20_000;
 
 /** Answers that refuse a decision, and answers that leave its outcome open. */
 const REFUSALS = ['ERR_BAD_OPTION', 'ERR_MEMBER_NOT_FOUND', 'ERR_NOT_CONTROLLER'];
@@ -25,20 +30,53 @@ const planeOf = (scene: AgentScene) => scene.control ?? assert.fail('the history
 /** With manual joins, the operator leaves every third new key waiting. */
 export const isWanted = ({ slot, key }: Machine) => key === 0 || (slot + key) % 3 !== 0;
 
+/** Resolves to whether the decision was acknowledged. */
 async function decide(
   scene: AgentScene,
   controller: Machine,
   command: Command,
   machine: Machine,
-): Promise<void> {
+): Promise<boolean> {
   const plane = planeOf(scene);
   const node = machine.identity.id;
+  const wasDenied = plane.decisions.of(node).join() === 'denied';
   plane.movedAt.set(machine, scene.now);
   const { status, json } = await controller.ask('POST', `/v1/control/${command}/${encodeURIComponent(node)}`);
   scene.note(controller, plane.named(`${command} ${node} → ${status} ${json.code ?? ''}`));
-  if (REFUSALS.includes(json.code)) return;
+  if (REFUSALS.includes(json.code)) return false;
   assert(status === 200 || UNKNOWN.includes(json.code), `the answer to ${command} is ${json.message}`);
   plane.decisions.decide(node, command === 'approve' ? 'approved' : 'denied', status === 200);
+  // Only the clocks tell whether an approval in one log is later than a denial in another.
+  if (command === 'approve' && status === 200 && wasDenied && scene.clocks.wereRight)
+    plane.decisions.pardon(node);
+  return status === 200;
+}
+
+/** Removes one or two members, which keep running, while another member looks up names. */
+async function expel(scene: AgentScene, choose: Choose): Promise<void> {
+  const plane = planeOf(scene);
+  const controller = choose(plane.controllers.filter(isAdmitted));
+  if (controller === undefined) return;
+  const others = scene.running.filter((one) => one !== controller && isAdmitted(one));
+  const [busy, ...chosen] = [choose(others), choose(others), choose(others)];
+  const finding = (async () => {
+    for (let i = 0; i < 20; i++, await scene.sleep(5)) busy?.node.find({ name: `busy-${i}` }).catch(() => {});
+  })();
+  const removed: Machine[] = [];
+  for (const machine of new Set(chosen))
+    if (machine && machine !== busy && (await decide(scene, controller, 'remove', machine)))
+      removed.push(machine);
+  await finding;
+  await scene.sleep(SPREAD_MS);
+  const witnesses = scene.running.filter((one) => plane.areMembersFor(2 * SPREAD_MS, controller, one));
+  for (const { node } of removed)
+    plane.decisions.witnesses.set(node.id, new Set(witnesses.map((one) => one.node.id)));
+}
+
+function backUp(scene: AgentScene): void {
+  const plane = planeOf(scene);
+  scene.note(undefined, 'backup of the store');
+  plane.backup = { content: scene.world.controlStore.backup(), verdicts: plane.decisions.backup() };
 }
 
 function decision(command: Command): Action {
@@ -133,11 +171,7 @@ export const controlSteps = {
     });
   },
 
-  storeBackup(scene) {
-    const plane = planeOf(scene);
-    scene.note(undefined, 'backup of the store');
-    plane.backup = { content: scene.world.controlStore.backup(), verdicts: plane.decisions.backup() };
-  },
+  storeBackup: backUp,
 
   async storeRestore(scene, choose) {
     const { backup } = planeOf(scene);
@@ -166,6 +200,27 @@ export const controlSteps = {
     await scene.sleep(ms);
   },
 } satisfies Record<string, Action>;
+
+/** Steps that begin in a cluster at rest, and are judged before another fault can hide their outcome. */
+export function removalSteps(settle: (scene: AgentScene) => Promise<void>) {
+  const calmly =
+    (act: (scene: AgentScene, choose: Choose) => Promise<void>): Action =>
+    async (scene, choose) => {
+      await changes.heal(scene);
+      await scene.sleep(RECOVERY_MS);
+      await act(scene, choose);
+      await settle(scene);
+    };
+  return {
+    expel: calmly(expel),
+    /** The store loses a removal, or all its entries. */
+    outdatedStore: calmly(async (scene, choose) => {
+      backUp(scene);
+      await expel(scene, choose);
+      await replace(scene, choose, choose([planeOf(scene).backup, undefined]));
+    }),
+  };
+}
 
 /**
  * What an operator does after the faults: starts the controllers if none can lead, starts refused machines again,
