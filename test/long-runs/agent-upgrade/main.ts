@@ -1,4 +1,5 @@
-// The upgrade from the agents of an earlier release: their data directories, a rolling upgrade, and the clients.
+// The upgrade from the agents of an earlier release: their data directories, a rolling upgrade, the clients, and
+// a control plane.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,14 +11,15 @@ import { gate } from '../../support/runs/figures.js';
 import { choices, file, type Given, integer, seed, text } from '../../support/runs/flags.js';
 import { record } from '../../support/runs/results.js';
 import { runClients } from './clients.js';
+import { rollControlled } from './controlled.js';
 import { runMixed } from './mixed.js';
 import { type Member, MixedCluster } from './mixed-cluster.js';
 import { populate, type Replacement, replace } from './rolling.js';
 
-const names = ['folders', 'rolling'] as const;
+const names = ['folders', 'rolling', 'control'] as const;
 
 export const flags = {
-  what: choices(names, 'what is tried', names),
+  what: choices(names, 'what is tried; control needs 0.8.0 or later', names.slice(0, 2)),
   released: text(`a built clone of a release, or a project that has it installed; default: 0.2.0`),
   folders: integer(1, 1_000, 'of folders: old agents that are killed while clients write', 20),
   seed: seed(1),
@@ -31,6 +33,9 @@ export async function run(given: Given<typeof flags>): Promise<void> {
     const results = {
       ...(given.what.includes('folders') && { folders: await openFolders(packages, given) }),
       ...(given.what.includes('rolling') && { rolling: await roll(packages, scratch) }),
+      ...(given.what.includes('control') && {
+        control: await rollControlled(packages, mkdtempSync(join(scratch, 'control-'))),
+      }),
     };
     record(given.json, { bench: 'upgrade', parameters: given, results });
   } finally {

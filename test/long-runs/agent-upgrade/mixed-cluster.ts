@@ -38,9 +38,11 @@ export class MixedCluster {
   readonly targets = new CheckTargets();
   readonly packages: Packages;
   readonly #folder: string;
+  readonly #flagsOf: (member: Member) => readonly string[];
   #value = 1_000;
 
-  constructor(packages: Packages, folder: string) {
+  constructor(packages: Packages, folder: string, flagsOf = (_member: Member): readonly string[] => []) {
+    this.#flagsOf = flagsOf;
     this.packages = packages;
     this.#folder = folder;
   }
@@ -62,7 +64,7 @@ export class MixedCluster {
     const seeds = this.members.flatMap((other) =>
       other !== member && other.agent ? ['--seed', other.listen] : [],
     );
-    const args = ['--data', join(this.#folder, `agent-${slot}`), ...seeds];
+    const args = ['--data', join(this.#folder, `agent-${slot}`), ...seeds, ...this.#flagsOf(member)];
     const agent = await this.group.startAgent(args, { main: mainOf(this.packages[version]), listen });
     try {
       const isReady = await holdsSoon(async () => (await agent.ask('GET', '/v1/health')).status === 200);

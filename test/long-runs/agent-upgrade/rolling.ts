@@ -1,6 +1,7 @@
-// Replaces one agent of a cluster by the new version, while the lists of all running agents are read.
+// Replaces one agent of a cluster by another version, while the lists of all running agents are read.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Version } from '../../support/built/released.js';
 import { type Member, type MixedCluster, valuesAt } from './mixed-cluster.js';
 
 const READ_MS = 20;
@@ -44,6 +45,7 @@ export async function replace(
   member: Member,
   how: 'kill' | 'shutDown',
   report: (wrong: string) => void,
+  version: Version = 'new',
 ): Promise<Replacement> {
   let [reads, isAway, isReading] = [0, true, true];
   const known = new Set(Array.from(cluster.expected.values(), ({ value }) => value));
@@ -66,7 +68,7 @@ export async function replace(
   const readers = cluster.members.map(read);
   try {
     await stopped;
-    member.version = 'new';
+    member.version = version;
     await cluster.start(member);
     await cluster
       .agree()
