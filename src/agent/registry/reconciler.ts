@@ -17,6 +17,7 @@ import type { Records } from './records.js';
 import { isMarked } from './repetitions.js';
 import { takeBack } from './restore.js';
 import { HOST_MS, type Rivals } from './rivals.js';
+import { StaleVersions } from './stale-versions.js';
 import type { Stamps } from './stamps.js';
 
 /** The time in which a new row normally reaches all members. */
@@ -46,12 +47,15 @@ export class Reconciler {
   readonly #failingParts = new WeakMap<EncodedContact, 'reading' | 'needed'>();
   readonly #stopped = new AbortController();
   readonly #handovers: Handovers;
+  readonly #staleVersions: StaleVersions;
   #isPublishing = false;
   #isReviewDue = false;
 
   constructor(deps: ReconcilerDeps) {
     this.#deps = deps;
     this.#handovers = new Handovers(deps, this.#stopped.signal);
+    const revise = this.#revise.bind(this);
+    this.#staleVersions = new StaleVersions({ ...deps, revise }, this.#stopped.signal);
     deps.rows.host.registrations.onChange((change) => this.#onRegistration(change));
     deps.store.onRecovered(() => {
       for (const id of this.#unrevised) this.review(id);
@@ -61,6 +65,10 @@ export class Reconciler {
       const record = deps.records.get(own.id);
       if (record && !this.#announcing.has(record.contact))
         void this.#contest(record.contact, standing, false);
+    });
+    deps.node.on('registrationRefused', ({ id, code }) => {
+      const record = deps.records.get(id);
+      if (record && code === 'STALE_SEQ') void this.#staleVersions.replace(record.contact);
     });
   }
 
@@ -244,6 +252,7 @@ export class Reconciler {
     const rival = EncodedContact.from(other);
     if (this.#contested.has(own) || (!rival.equals(own) && rivals.areParts(own, rival))) return;
     this.#contested.add(own);
+    void this.#staleVersions.replace(own);
     if (rows.vet(rival) !== undefined) await sleep(rows.host.runtime, GOSSIP_MS, this.#stopped.signal);
     const listing = rivals.all(id).find(({ contact }) => contact.equals(rival));
     // Two agents resolve their conflict through the cluster's list, not through the DHT.
