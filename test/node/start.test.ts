@@ -50,11 +50,7 @@ describe('Disgover.start', () => {
       const node = await nodes.start('late', ['seed', 'another']);
       await nodes.runtime.sleep(300 * SECOND);
       const { warnings } = node.snapshot();
-      expect(warnings.map(({ condition }) => condition)).to.deep.equal([
-        'seedFailing',
-        'seedFailing',
-        'isolated',
-      ]);
+      expect(warnings.map(({ condition }) => condition)).to.deep.equal(['seedFailing', 'isolated']);
       const warning = warnings.at(-1);
       expect(warning).to.include({ code: 'ERR_NO_NODES', count: 1 });
       expect(warning?.message).to.match(/DIAL_FAILED.*node\.bootstrap\.explain\(\)/);

@@ -1,7 +1,7 @@
 // Polls the DNS whenever the TTL expires, and yields the seeds when they change.
 
 import type { BootstrapSource, Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
-import type { DisgoverError } from '../../base/errors.js';
+import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import { randomFraction } from '../../base/runtime/random.js';
@@ -29,8 +29,8 @@ export type ReadSeeds = (
 const JITTER_SHARE = 0.1;
 const MAX_JITTER_MS = 750;
 /**
- * Shortly before a starting node stops waiting for its sources, it gets the targets that have resolved so far. If it got
- * them sooner, one lost packet could make it believe that it is the only node.
+ * Shortly before a starting node stops waiting for its sources, it gets the targets that have resolved so far. The
+ * error that comes with them keeps it from believing that there are no others.
  */
 const FIRST_SEEDS_MS = limits.handshakeMs - 1_000;
 
@@ -46,7 +46,10 @@ export function following(name: string, options: ResolvedDnsOptions, read: ReadS
         const timeout = { timers: runtime, ms: FIRST_SEEDS_MS };
         // An error of `whole` is thrown below.
         const inTime = await withTimeout(timeout, (scope) => abortable(whole, scope)).catch(() => undefined);
-        if (inTime === undefined && resolved.length > 0) yield { seeds: [...resolved] };
+        if (inTime === undefined && resolved.length > 0) {
+          const faults = [new DisgoverError('DNS_TIMEOUT', 'some targets have not been resolved yet')];
+          yield { seeds: [...resolved], faults };
+        }
       }
       const reading = await whole;
       yield reading;

@@ -10,14 +10,16 @@ import { warnOfUnknownOptions } from '../../../base/process-warnings.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
 import { shuffled } from '../../../base/runtime/random.js';
 import { wallClock } from '../../../base/runtime/wall-clock.js';
+import type { SeedCensus } from '../../../base/seed-census.js';
 import { addressesOf, addressKey } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../../net/session/dial-policy.js';
 import type { BootstrapReport, BootstrapView, JoinState } from '../../join-report.js';
 import { resolveSeed } from '../../seed.js';
 import type { KademliaDeps } from '../deps.js';
+import { censusOf } from './census.js';
 import { explain } from './explain.js';
-import { Join } from './join.js';
+import { Join, type JoinDeps } from './join.js';
 import { JoinReports } from './join-reports.js';
 import { ENOUGH_NODES, type Peers } from './peers.js';
 import { Reachability } from './reachability.js';
@@ -137,6 +139,14 @@ export class Bootstrap implements BootstrapView {
     return this.#join.askUnheardSeeds();
   }
 
+  askUntriedSeeds(): void {
+    this.#join.askUntriedSeeds();
+  }
+
+  census(): SeedCensus {
+    return censusOf(this.#join, this.#tableTest());
+  }
+
   /** Called when a node enters the routing table. */
   onNodeAdded(node: EncodedContact): void {
     this.#deps.selfLookup.onNode(node);
@@ -155,7 +165,7 @@ export class Bootstrap implements BootstrapView {
 
   explain(): BootstrapReport {
     const { runtime, expected } = this.#deps.options;
-    const isInTable = (seed: DialTarget, id: ContactId | undefined) => this.#isInTable(seed, id);
+    const isInTable = this.#tableTest();
     const clockShiftMs = wallClock(runtime) - runtime.now();
     const { isUndiallable } = this.reachability;
     return explain({
@@ -186,6 +196,7 @@ export class Bootstrap implements BootstrapView {
         // After an unusable entry, the other seeds of its list are still to come.
         if (source.fault) this.#join.update();
       },
+      onEnd: () => this.#join.update(),
     });
   }
 
@@ -205,7 +216,7 @@ export class Bootstrap implements BootstrapView {
       hasResponse: () => peers.hasResponse,
       hasFewNodes: () => routing.size < options.k,
       isClientOnly: () => this.#deps.self.isClientOnly,
-      isInTable: (seed, id) => this.#isInTable(seed, id),
+      isInTable: (seed, id) => this.#tableTest()(seed, id),
       idAt: (seed) => peers.idAt(seed),
       sources: () => this.#sources,
       onState: (state) => this.#reportState(state),
@@ -257,13 +268,14 @@ export class Bootstrap implements BootstrapView {
     };
   }
 
-  /** Whether the routing table has the seed's node. Searches by address if the seed's id is not known yet. */
-  #isInTable(seed: DialTarget, id: ContactId | undefined): boolean {
+  /** Tests whether the routing table, as it is now, has a seed's node. Searches by address if the id is not known yet. */
+  #tableTest(): JoinDeps['isInTable'] {
     const { routing } = this.#deps;
-    if (id !== undefined) return routing.get(id) !== undefined;
-    const seedAddresses = new Set(addressesOf(seed).map(addressKey));
-    for (const contact of routing.contacts())
-      if (addressesOf(contact).some((address) => seedAddresses.has(addressKey(address)))) return true;
-    return false;
+    let addresses: ReadonlySet<string> | undefined;
+    return (seed, id) => {
+      if (id !== undefined) return routing.get(id) !== undefined;
+      addresses ??= new Set([...routing.contacts()].flatMap((node) => addressesOf(node).map(addressKey)));
+      return addressesOf(seed).some((address) => addresses?.has(addressKey(address)));
+    };
   }
 }

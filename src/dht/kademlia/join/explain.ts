@@ -135,11 +135,13 @@ export function hintForSeedError(error: DisgoverError): string | undefined {
 
 /** Advice for the operator on why the node has not joined, if there is any. */
 function joinHint(
-  { state, seeds, rejection }: Join,
+  { state, seeds, rejection, awaitedSource }: Join,
   sources: readonly SourceWatch[],
   expected?: number,
 ): string | undefined {
   if (rejection !== undefined && expected === 1) return REJECTED_HINT;
+  if (state === 'joining' && awaitedSource !== undefined)
+    return `the source ${awaitedSource} has not answered yet, so other nodes may be running`;
   const nodesWithSelf = seeds.otherNodeCount + 1;
   if (state === 'joining' && nodesWithSelf < (expected ?? 1))
     return `${expected} nodes are expected, and ${nodesWithSelf} are named, this one included: add seeds, or expect fewer`;

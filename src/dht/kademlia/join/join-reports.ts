@@ -1,25 +1,25 @@
 // Tells the operator why a node has not joined, and which of its seeds and sources fail.
-//
-// Seeds are down in every deploy, and while a group starts together. So a seed that is merely down is worth a warning only
-// if it stays down, or if the node has nobody else and was not told to expect that.
 
 import { DisgoverError, detailOf, type FaultCode } from '../../../base/errors.js';
-import { addressesOf, placeTextOf } from '../../../base/wire/addresses.js';
+import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { JoinState } from '../../join-report.js';
 import { times } from '../../times.js';
 import type { KademliaDeps } from '../deps.js';
-import { hintForSeedError, REJECTED_HINT, UNDIALLABLE_HINT } from './explain.js';
+import { addressOfSeed, DeadSeeds, SEED_DOWN_MS, SEED_FAILED, seedFields } from './dead-seeds.js';
+import { REJECTED_HINT, UNDIALLABLE_HINT } from './explain.js';
 import type { Join } from './join.js';
 import type { Reachability } from './reachability.js';
 import { isListed, type KnownSeed } from './seed-list.js';
 import type { SourceWatch } from './source-watch.js';
 
-export type JoinReportsDeps = Pick<KademliaDeps, 'options' | 'self' | 'reports' | 'routing'>;
+export type JoinReportsDeps = Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'>;
 
-const SEED_DOWN_MS = 60_000;
 const DOWN_CODES: ReadonlySet<FaultCode> = new Set([
-  ...(['DIAL_FAILED', 'TIMEOUT', 'HANDSHAKE_TIMEOUT'] as const),
-  ...(['LINK_LOST', 'IDLE', 'ID_MISMATCH'] as const),
+  'DIAL_FAILED',
+  'TIMEOUT',
+  'HANDSHAKE_TIMEOUT',
+  'LINK_LOST',
+  'IDLE',
 ]);
 /** Time for a cluster to admit a new node, for peers to redial a paused one, or to ask a seed without its id. */
 const SETTLE_MS = 3_000;
@@ -30,38 +30,43 @@ export class JoinReports {
   readonly #deps: JoinReportsDeps;
   readonly #join: Join;
   readonly #reachability: Reachability;
+  readonly #deadSeeds: DeadSeeds;
 
   constructor(deps: JoinReportsDeps, join: Join, reachability: Reachability) {
     this.#deps = deps;
     this.#join = join;
     this.#reachability = reachability;
+    this.#deadSeeds = new DeadSeeds({
+      options: deps.options,
+      alarms: deps.alarms,
+      reports: deps.reports,
+      isInFirstRound: () => join.isInFirstRound,
+      mayBeDown: () => this.#mayBeDown(),
+      isStillFailing: (seed) => DOWN_CODES.has(seed.fault?.fault as FaultCode) && this.#isStillFailing(seed),
+    });
   }
 
   onSeedFailed(seed: KnownSeed, error: DisgoverError): void {
-    const { options, reports, routing } = this.#deps;
-    const addresses = addressesOf(seed.target);
-    const title = 'seed failed';
-    const hint = hintForSeedError(error);
-    const fields = { seed: addresses, code: error.code, detail: error.message, ...(hint && { hint }) };
+    const { options, reports } = this.#deps;
+    if (DOWN_CODES.has(error.fault)) return this.#deadSeeds.add(seed, error);
+    const fields = seedFields(seed, error);
     // These are normal for a list of seeds that all nodes share, and until a control plane admits the node.
-    if (error.fault === 'SELF_CONNECT' || error.fault === 'GUEST') return options.logger.debug(fields, title);
-    const mayBeDown = routing.size > 0 || this.#join.wasJoined || this.#startsWithOthers;
-    const address = placeTextOf({ addresses });
-    const isDown = DOWN_CODES.has(error.fault);
+    if (error.fault === 'SELF_CONNECT' || error.fault === 'GUEST')
+      return options.logger.debug(fields, SEED_FAILED);
+    const address = addressOfSeed(seed);
+    // In a deploy, a seed's successor takes its address.
+    const isReplaced = error.fault === 'ID_MISMATCH' && this.#mayBeDown();
     const retryMs = seed.hasOtherId ? SETTLE_MS : 0;
-    // A node that has joined may never ask a spare seed again, and so would not see it recover.
-    const isNeeded = () => this.#isNotJoined() || this.#join.seeds.all.includes(seed);
     const isLogged = reports.raise({
       name: 'seedFailing',
-      key: isDown ? address : `${address} ${error.code}`,
+      key: `${address} ${error.code}`,
       warning: new DisgoverError(error.fault, `the seed ${address} fails: ${detailOf(error)}`),
-      title,
+      title: SEED_FAILED,
       fields,
-      afterMs: mayBeDown && isDown ? SEED_DOWN_MS : retryMs,
-      lasts: () =>
-        seed.fault !== undefined && !seed.isFaultStale && !seed.isSelf && isListed(seed) && isNeeded(),
+      afterMs: isReplaced ? SEED_DOWN_MS : retryMs,
+      lasts: () => this.#isStillFailing(seed),
     });
-    if (!isLogged && seed.failures === 1) options.logger.info(fields, title);
+    if (!isLogged && seed.failures === 1) options.logger.info(fields, SEED_FAILED);
   }
 
   onSourceFailed(source: SourceWatch, error: DisgoverError): void {
@@ -78,6 +83,7 @@ export class JoinReports {
   onState(state: JoinState): void {
     const { options, reports } = this.#deps;
     const { wasJoined, seeds } = this.#join;
+    this.#deadSeeds.review();
     const needsPeers = options.expected !== 1;
     const hasFailedSeed = seeds.askable.some(({ fault }) => fault !== undefined);
     if (state !== 'alone' && state !== 'isolated') return;
@@ -88,6 +94,16 @@ export class JoinReports {
       reports.raise({ name: 'undiallable', warning, fields, afterMs: SETTLE_MS, lasts, isLoud: true });
     } else if (!wasJoined && (state === 'isolated' || hasFailedSeed)) this.#onJoinFailed(hasFailedSeed);
     else if (needsPeers) this.#onLackingPeers(state);
+  }
+
+  #mayBeDown(): boolean {
+    return this.#deps.routing.size > 0 || this.#join.wasJoined || this.#startsWithOthers;
+  }
+
+  #isStillFailing(seed: KnownSeed): boolean {
+    if (seed.fault === undefined || seed.isFaultStale || seed.isSelf || !isListed(seed)) return false;
+    // A node that has joined may never ask a spare seed again, and so would not see it recover.
+    return this.#isNotJoined() || this.#join.seeds.isInUse(seed);
   }
 
   get #startsWithOthers(): boolean {

@@ -26,7 +26,12 @@ export interface JoinFacts {
   /** Whether any peer has ever responded. */
   readonly hasResponse: boolean;
   readonly hasFewNodes: boolean;
-  readonly sources: { readonly pendingCount: number; readonly areHealthy: boolean };
+  readonly sources: {
+    readonly pendingCount: number;
+    readonly areHealthy: boolean;
+    /** A source that has never answered, and is still waited for. */
+    readonly awaited?: { readonly name: string; readonly awaitedUntil: number } | undefined;
+  };
   readonly selfLookup: { readonly isRequested: boolean; readonly findableAt: number };
 }
 
@@ -108,9 +113,11 @@ function isOnlyNode({ seeds, sources }: JoinFacts): boolean {
 
 /**
  * The status of a node without peers that expects a group of `expectedNodes`. It stays `joining` until it has
- * enough seeds, the seed list has stopped changing, and every seed has failed.
+ * enough seeds, its sources have answered, the seed list has stopped changing, and every seed has failed.
  */
-function statusWhileExpectingPeers({ now, seeds }: JoinFacts, expectedNodes: number): JoinStatus {
+function statusWhileExpectingPeers(facts: JoinFacts, expectedNodes: number): JoinStatus {
+  const { now, seeds, sources } = facts;
+  if (sources.awaited !== undefined) return { state: 'joining', wakeAt: sources.awaited.awaitedUntil };
   const nodesWithSelf = seeds.otherNodeCount + 1;
   if (nodesWithSelf < expectedNodes) return { state: 'joining' };
   const isSingleNodeGroup = expectedNodes === 1 && nodesWithSelf === 1;

@@ -118,6 +118,8 @@ export class Join {
   /** The most recent error of a seed. */
   lastFault: DisgoverError | undefined;
   wasJoined = false;
+  /** Whether the first attempt to join has yet to end. */
+  isInFirstRound = true;
   readonly #deps: JoinDeps;
   readonly seeds = new SeedList(() => this.#mustFallbackWait());
   /** Whether a regular seed (not a fallback) has answered. */
@@ -145,6 +147,11 @@ export class Join {
   /** The error of a seed whose rejection keeps this node from running alone. */
   get rejection(): DisgoverError | undefined {
     return this.wasJoined || this.#hasRunAlone ? undefined : this.seeds.rejection;
+  }
+
+  /** The name of a source that has never answered, and is still waited for. */
+  get awaitedSource(): string | undefined {
+    return this.#deps.sources().awaited?.name;
   }
 
   /** Whether a seed treats this node as a guest. A guest's PINGs get responses, so it may have been `joined` briefly. */
@@ -190,6 +197,12 @@ export class Join {
   async askUnheardSeeds(): Promise<void> {
     const unheard = this.seeds.askable.filter((seed) => seed.answers === 0 && !isFailing(seed));
     await Promise.all(unheard.slice(0, MAX_UNHEARD_SEEDS).map((seed) => this.#ask(seed, { isPoll: false })));
+  }
+
+  /** Asks all seeds in use that were never asked, without waiting for their turn. */
+  askUntriedSeeds(): void {
+    if (this.#isClosed) return;
+    for (const seed of this.seeds.askable.filter(isUntried)) void this.#ask(seed, { isPoll: false });
   }
 
   /** Whether the first join still waits for a seed's response. */
@@ -519,6 +532,7 @@ export class Join {
   }
 
   #endRound(): void {
+    this.isInFirstRound = false;
     this.#round?.resolve();
     this.#round = undefined;
   }

@@ -123,6 +123,10 @@ export class SeedList {
     return [...this.#inUse];
   }
 
+  isInUse(seed: KnownSeed): boolean {
+    return this.#inUse.has(seed);
+  }
+
   get withSpares(): readonly KnownSeed[] {
     return [...this.#byKey.values()];
   }
@@ -330,6 +334,12 @@ function caseInsensitiveKey(address: TransportInfo): string {
 }
 
 type AddressKind = 'ipv4' | 'ipv6' | 'notSingleIp';
+
+/** How many nodes the seeds are, if a node with both IPv4 and IPv6 is listed twice. */
+export function nodeCountOf(seeds: readonly KnownSeed[]): number {
+  const { ipv4, ipv6, notSingleIp } = countByAddressKind(seeds);
+  return notSingleIp + Math.max(ipv4, ipv6);
+}
 
 function countByAddressKind(seeds: readonly KnownSeed[]): Record<AddressKind, number> {
   const counts = { ipv4: 0, ipv6: 0, notSingleIp: 0 };

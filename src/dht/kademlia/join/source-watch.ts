@@ -1,18 +1,30 @@
 // Reads one seed source until the node closes. After a failure it keeps the last list and retries.
 
 import type { BootstrapSource, SeedUpdate, SourceContext } from '../../../base/contracts/bootstrap-source.js';
-import { asDisgoverError, DisgoverError, typeName } from '../../../base/errors.js';
+import { asDisgoverError, DisgoverError, type FaultCode, typeName } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import { onAbort, withTimeout } from '../../../base/runtime/abort.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
+import { jittered } from '../../../base/runtime/random.js';
 import type { DialTarget } from '../../../net/session/dial-policy.js';
 import { resolveSeed } from '../../seed.js';
-import { MAX_BACKOFF_MS, seedBackoffMs } from './backoff.js';
+import { times } from '../../times.js';
+import { MAX_BACKOFF_MS, MIN_BACKOFF_MS, seedBackoffMs } from './backoff.js';
 
 /** After each update of a source, we wait this long before reading the next. */
 const MIN_UPDATE_GAP_MS = 100;
+const RETRY_JITTER = 0.25;
 /** Bounds the memory for the spare seeds of one source. */
 const MAX_LISTED_SEEDS = 10_000;
+/** These errors are answers: the source knows of no node. */
+const NOBODY_LISTED: ReadonlySet<FaultCode> = new Set(['DNS_NOT_FOUND', 'DNS_NO_RECORDS']);
+/** A list with one of these errors lacks nodes that the source has named. */
+const LIST_INCOMPLETE: ReadonlySet<FaultCode> = new Set([
+  'DNS_FAILED',
+  'DNS_TIMEOUT',
+  'DNS_UNREACHABLE',
+  'DNS_BAD_ANSWER',
+]);
 
 export interface SourceWatchDeps {
   readonly source: BootstrapSource;
@@ -22,6 +34,8 @@ export interface SourceWatchDeps {
   readonly transports: readonly string[];
   readonly onSeeds: (watch: SourceWatch, seeds: readonly DialTarget[]) => void;
   readonly onFault: (watch: SourceWatch, fault: DisgoverError) => void;
+  /** The source has no more updates. */
+  readonly onEnd?: () => void;
 }
 
 export class SourceWatch {
@@ -39,6 +53,7 @@ export class SourceWatch {
   readonly #deps: SourceWatchDeps;
   readonly #abort = new AbortController();
   #failures = 0;
+  #awaitedUntil = Number.POSITIVE_INFINITY;
   #readLoop: Promise<void> = Promise.resolve();
 
   constructor(deps: SourceWatchDeps) {
@@ -59,7 +74,16 @@ export class SourceWatch {
     return this.fault === undefined && !hasOnlyUnusableSeeds;
   }
 
+  /**
+   * A source that has never answered says nothing about the group, so the node waits for it until this time. The time
+   * is past once the source has answered.
+   */
+  get awaitedUntil(): number {
+    return this.#awaitedUntil;
+  }
+
   start(): void {
+    this.#awaitedUntil = this.#deps.context.runtime.now() + times.silentNodeMs;
     this.#readLoop = this.#readUpdates();
   }
 
@@ -82,8 +106,8 @@ export class SourceWatch {
           this.#applyUpdate(update);
           await this.#sleep(MIN_UPDATE_GAP_MS);
         }
-        // The source has ended normally and has no more updates.
-        return;
+        this.#onAnswer();
+        return this.#deps.onEnd?.();
       } catch (error) {
         if (signal.aborted) return;
         // Reset the backoff of a source that has worked for a while.
@@ -102,8 +126,13 @@ export class SourceWatch {
     this.fault = undefined;
     this.seedCount = targets.length;
     this.updatedAt = context.runtime.now();
+    if (!faults.some(({ fault }) => LIST_INCOMPLETE.has(fault))) this.#onAnswer();
     for (const fault of faults) onFault(this, fault);
     onSeeds(this, targets);
+  }
+
+  #onAnswer(): void {
+    this.#awaitedUntil = Number.NEGATIVE_INFINITY;
   }
 
   #parseUpdate(update: SeedUpdate): { targets: DialTarget[]; faults: DisgoverError[] } {
@@ -127,7 +156,11 @@ export class SourceWatch {
 
   async #reportAndBackOff(fault: DisgoverError): Promise<void> {
     const { context, onFault } = this.#deps;
-    const ms = seedBackoffMs(context.runtime, ++this.#failures);
+    if (NOBODY_LISTED.has(fault.fault)) this.#onAnswer();
+    const isAwaited = context.runtime.now() < this.#awaitedUntil;
+    const ms = isAwaited
+      ? jittered(context.runtime, MIN_BACKOFF_MS, RETRY_JITTER)
+      : seedBackoffMs(context.runtime, ++this.#failures);
     this.fault = fault;
     this.nextTryAt = context.runtime.now() + ms;
     onFault(this, fault);

@@ -32,6 +32,11 @@ export class Sources {
     return this.all.filter(({ updatedAt, fault }) => updatedAt === undefined && fault === undefined).length;
   }
 
+  /** The source that is waited for longest, if some have never answered. */
+  get awaited(): SourceWatch | undefined {
+    return this.all.findLast(({ awaitedUntil }) => this.#runtime.now() < awaitedUntil);
+  }
+
   get areHealthy(): boolean {
     return this.all.every(({ isHealthy }) => isHealthy);
   }
