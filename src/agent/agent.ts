@@ -29,6 +29,7 @@ import { defined } from './defined.js';
 import type { AgentDeps, AgentState } from './deps.js';
 import { type DnsAddress, type DnsOptions, parseNetwork, settingsOf } from './dns/options.js';
 import type { DnsServer } from './dns/server.js';
+import { FirstList } from './first-list.js';
 import type { HttpOptions } from './http/options.js';
 import { type HttpServer, serveHttp } from './http/server.js';
 import { catchUp, formerPeers, keepPeers } from './known-peers.js';
@@ -236,10 +237,16 @@ export async function startAgentOn(
     );
     // After a failed write, the next start tries again.
     if (formerId !== node.id) await store.keepNodeId(node.id).catch(() => {});
-    // An `alone` node has no seed but itself. A joined node that has met no member is the first member.
-    const isFirst = node.state === 'alone' || (node.state === 'joined' && cluster.members().length === 1);
     const expectsNone = options.node.expect === 1 || !automatic;
-    const mayBeAlone = expectsNone || (isFirst && formerMembers.length === 0);
+    const hasFormerMembers = formerMembers.length > 0;
+    const firstList = new FirstList({
+      cluster,
+      runtime,
+      rows: rows as AgentRows,
+      expectsNone,
+      hasFormerMembers,
+    });
+    stops.push(() => firstList.stop());
     const restored = registry as Registry;
     if (beaconMs !== undefined) stops.push(startBeacon(node, runtime, beaconMs));
     stops.push(keepPeers({ node, cluster, store, runtime, registry: restored }, rows as AgentRows));
@@ -269,7 +276,7 @@ export async function startAgentOn(
       prefer,
       runtime,
       startedAt,
-      whyNotReady: readiness({ cluster, runtime, rows: rows as AgentRows, mayBeAlone, expectsNone }),
+      whyNotReady: readiness({ cluster, runtime, rows: rows as AgentRows, firstList, expectsNone }),
       get state() {
         return state;
       },

@@ -1,34 +1,27 @@
 // Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
-import type { ContactId } from '../base/id/contact-id.js';
 import { localViewOf } from '../base/local-view.js';
+import { isRefusal } from '../base/seed-census.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
-import { hasStates } from '../cluster/list/runs.js';
 import { isLiving } from '../cluster/members/state.js';
 import { whyOutside } from '../cluster/twins/twins.js';
-import { type Disgover, DisgoverError, type Runtime } from '../index.js';
+import { DisgoverError, type Runtime } from '../index.js';
 import type { AgentDeps } from './deps.js';
 
-/** This long after its start, the agent treats the list that it has as complete. Untried seeds renew the wait. */
-const WAIT_MS = 30_000;
 const NOT_ADMITTED: Partial<Record<Cluster['control']['state'], string>> = {
   guest: 'this agent waits for the control plane to admit it',
   refused: 'the control plane has refused this agent',
 };
 
-/** These errors mean that a node is running, but refuses this agent. */
-const REFUSALS =
-  /^ERR_(?:BAD_SECRET|KEY_REQUIRED|TLS_REQUIRED|TLS_FAILED|NOT_ADMITTED|(?:GROUP|VERSION|CLUSTER)_MISMATCH)$/;
 /** Each DNS query asks for the readiness, so the refusals are read only this often. */
 const REFUSALS_MS = 500;
 
 export interface ReadinessDeps {
   readonly cluster: Cluster;
   readonly runtime: Runtime;
-  readonly rows: Pick<AgentRows, 'hasCompared' | 'failures' | 'members' | 'directory'>;
-  /** Whether the agent has no reason to expect other members. */
-  readonly mayBeAlone: boolean;
+  readonly rows: Pick<AgentRows, 'hasCompared' | 'failures' | 'members'>;
+  readonly firstList: { whyMissing(): string | undefined };
   /** The operator has said that the agent is alone. */
   readonly expectsNone: boolean;
 }
@@ -47,57 +40,16 @@ export function whyNotAdmitted(cluster: Cluster): string | undefined {
 
 /** Returns a function that says why the agent does not know the list, if it does not. */
 export function readiness(deps: ReadinessDeps): () => DisgoverError | undefined {
-  const { cluster, runtime, rows, mayBeAlone } = deps;
-  let waitsUntil = runtime.now() + (mayBeAlone ? 0 : WAIT_MS);
-  // A list that was complete once stays so. Otherwise each agent that starts would make all others unready.
-  let missing = whyIncomplete(deps);
+  const { cluster, runtime, rows, firstList } = deps;
   let refusal: { readonly at: number; readonly cause: string | undefined } | undefined;
   return () => {
     const now = runtime.now();
     if (rows.members.living > 1) refusal = undefined;
     else if (refusal === undefined || now - refusal.at > REFUSALS_MS)
       refusal = { at: now, cause: whyRefused(deps) };
-    const cause = whyNotAdmitted(cluster) ?? refusal?.cause;
-    if (cause !== undefined) return new DisgoverError('NOT_READY', cause);
-    if (missing !== undefined && now >= waitsUntil && !mayBeAlone && seeksFirstPeer(cluster.node))
-      waitsUntil = now + WAIT_MS;
-    const leftMs = waitsUntil - now;
-    if (missing !== undefined) missing = leftMs > 0 ? whyIncomplete(deps) : undefined;
-    if (missing === undefined) return undefined;
-    return new DisgoverError('NOT_READY', `${missing} in ${Math.ceil(leftMs / 1_000)} s`);
+    const cause = whyNotAdmitted(cluster) ?? refusal?.cause ?? firstList.whyMissing();
+    return cause === undefined ? undefined : new DisgoverError('NOT_READY', cause);
   };
-}
-
-/** Whether the node has no peer, and is asking a seed that has not failed yet. A long list of seeds takes minutes. */
-function seeksFirstPeer(node: Disgover): boolean {
-  const { state, seeds } = node.bootstrap.explain();
-  return state !== 'joined' && seeds.some((seed) => seed.state === 'asked' && seed.fault === undefined);
-}
-
-/**
- * What the list still lacks, and what the agent will do if that does not come. A comparison is not enough: an agent
- * that is starting responds to it, but announces itself later, and sends its rows only when it has restored them all.
- */
-function whyIncomplete({ cluster, rows }: ReadinessDeps): string | undefined {
-  if (!rows.hasCompared() || rows.members.living <= 1)
-    return 'this agent has reached no other member yet, and goes on alone';
-  const awaited = cluster
-    .members()
-    .find(({ id }) => id !== cluster.node.id && owesRows(id as ContactId, rows));
-  return (
-    awaited &&
-    `this agent waits for the registrations of ${awaited.tags.name ?? awaited.id}, and goes on without them`
-  );
-}
-
-/**
- * Whether the member's rows are on their way. Each agent sends a table, even an empty one, unless it still waits for a
- * role that it needs. A program that uses the library may never send one.
- */
-function owesRows(id: ContactId, { members, directory }: ReadinessDeps['rows']): boolean {
-  const member = members.get(id);
-  if (!isLiving(member) || !hasStates(member) || member.contact.contact.isStarting === true) return false;
-  return directory.origin(id)?.isHidden !== false;
 }
 
 /**
@@ -106,7 +58,6 @@ function owesRows(id: ContactId, { members, directory }: ReadinessDeps['rows']):
  */
 function whyRefused({ cluster, rows, expectsNone }: ReadinessDeps): string | undefined {
   if (expectsNone) return undefined;
-  const isRefusal = (error: { readonly code: string } | undefined) => REFUSALS.test(error?.code ?? '');
   const ofSeeds = cluster.node.bootstrap.explain().seeds.flatMap(({ fault }) => fault ?? []);
   const ofMembers = [...rows.failures()].flatMap(([id, error]) => (rows.members.get(id) ? error : []));
   const needed = rows.hasCompared() ? 2 : 1;

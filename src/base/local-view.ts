@@ -5,6 +5,7 @@ import type { Reporter } from './conditions.js';
 import type { Contact, ContactInput } from './contracts/contact.js';
 import type { ContactId } from './id/contact-id.js';
 import type { Alarms } from './runtime/alarms.js';
+import type { SeedCensus } from './seed-census.js';
 
 /** The key of a node's `LocalView`. */
 export const LOCAL_VIEW = Symbol.for('disgover.localView');
@@ -48,6 +49,8 @@ export interface LocalView {
   /** Each is called when a peer sends a PING for its id, which the node does not host. */
   readonly pingListeners: { set(id: ContactId, listener: () => void): void; delete(id: ContactId): void };
   readonly isClosed: boolean;
+  /** Lets a new agent judge whether it has met its cluster. */
+  readonly seeds: { census(): SeedCensus; askUntriedSeeds(): void };
   /** The nodes that lookups skip at present. Simulations check that each `isSilentOrGone`. */
   skippedNodes(): readonly Contact[];
   isSilentOrGone(node: Contact): boolean;

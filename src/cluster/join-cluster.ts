@@ -84,7 +84,15 @@ export class Cluster {
       describe: (fields) => this.#describe(fields),
     });
     const isStarting = this.#wantedRoles.isStarting || undefined;
-    const contact = EncodedContact.from({ ...node.contact, roles: performs, tags, control, isStarting });
+    const awaitsList = (agent !== undefined && automatic) || undefined;
+    const contact = EncodedContact.from({
+      ...node.contact,
+      roles: performs,
+      tags,
+      control,
+      isStarting,
+      awaitsList,
+    });
     this.#list = new ClusterList({
       host: () => this.#exchange.host,
       known: () => this.#exchange.members.list,
@@ -207,6 +215,8 @@ export class Cluster {
       failures: () => this.#exchange.network.failures,
       vet,
       hasCompared: () => antiEntropy.hasCompared,
+      hasComparedWithReady: () => antiEntropy.hasComparedWithReady,
+      compareWith: (member) => antiEntropy.with(member),
       compareWithSeveral: () => antiEntropy.withSeveral(node.snapshot().nodes),
       isInGrace: () => [contact.id, formerId].some((id) => id && this.#list.runs.graces.running(id)),
       setGrace: (ms) => {

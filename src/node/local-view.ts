@@ -15,6 +15,7 @@ export function localViewOfEngine(engine: Engine): LocalView {
   return {
     reports: engine.reports,
     alarms: engine.alarms,
+    seeds: engine.bootstrap,
     maxLeaseMs: options.maxLeaseMs,
     longestPledgeMs: () => engine.groupTerms?.longestPledgeMs ?? Infinity,
     register: (contact) => engine.registrar.register(contact, {}, 'internal'),

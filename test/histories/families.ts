@@ -4,6 +4,7 @@ import { finds, sets } from './finds/family.js';
 import { owners } from './owners/family.js';
 import { provedActors, provedOwners } from './proved/family.js';
 import type { Family } from './runner.js';
+import { starts } from './starts/family.js';
 
 const all = {
   finds,
@@ -14,6 +15,7 @@ const all = {
   'proved-actors': provedActors,
   agents,
   control,
+  starts,
 };
 
 export type FamilyName = keyof typeof all;

@@ -16,7 +16,7 @@ import { CONTROL } from '../directory/control-origin.js';
 import type { Directory } from '../directory/directory.js';
 import type { Grace } from '../list/graces.js';
 import type { RowRules } from '../list/row-rules.js';
-import { type Runs, runOf } from '../list/runs.js';
+import { awaitsList, type Runs, runOf } from '../list/runs.js';
 import type { KnownMembers, Member } from '../members/member-list.js';
 import { NEIGHBOURS } from '../members/neighbours.js';
 import { ProbeOrder } from '../members/probe-order.js';
@@ -72,6 +72,8 @@ export class AntiEntropy {
   readonly tombstones: TombstoneSync;
   /** Whether a comparison has succeeded. */
   hasCompared = false;
+  /** Whether one has succeeded with a member that did not wait for the list itself. */
+  hasComparedWithReady = false;
   readonly #deps: AntiEntropyDeps;
   // At most one comparison per member.
   readonly #underWay = new Map<ContactId, Promise<Compared | undefined>>();
@@ -281,11 +283,13 @@ export class AntiEntropy {
     if (!equalBytes(digest, this.#digest())) await this.#compareMembers(contact, count);
     if ((await place?.()) === false) return false;
     if (wasHeldBack) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
+    const partner = members.list.get(contact.id);
     // Both sides now know the same members, including those that ended within the last day.
     directory.settle((origin) => members.list.get(origin) !== undefined);
     if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#spared = undefined;
     else await this.#turns.run('rows', () => this.#takeRows(contact, count));
     this.#hasLists = true;
+    this.hasComparedWithReady ||= partner !== undefined && !awaitsList(partner);
     return true;
   }
 

@@ -22,7 +22,9 @@ export interface AgentRows {
   >;
   /** Changes fields of this member's contact. */
   readonly describe: (
-    fields: { readonly [Name in 'maintenance' | 'storeError']?: string | undefined },
+    fields:
+      | { readonly [Name in 'maintenance' | 'storeError']?: string | undefined }
+      | { awaitsList: undefined },
   ) => void;
   /**
    * Adds the members from before a restart as dead, if the cluster has forgotten them, and pings some of
@@ -35,6 +37,10 @@ export interface AgentRows {
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Whether this member has once had the whole list of another one. */
   readonly hasCompared: () => boolean;
+  /** Whether it has had that of a member which did not wait for the list itself. */
+  readonly hasComparedWithReady: () => boolean;
+  /** Resolves when the comparison has succeeded or failed. */
+  readonly compareWith: (member: EncodedContact) => Promise<unknown>;
   /** Compares the lists with several other members. */
   readonly compareWithSeveral: () => Promise<void>;
   /**

@@ -35,6 +35,11 @@ export function hasStates(member: Pick<Member, 'contact'> | undefined): boolean 
   return member?.contact.contact.states === true;
 }
 
+/** Whether the member is a new agent that has no list yet. Programs and agents of earlier releases never say so. */
+export function awaitsList(member: Pick<Member, 'contact'>): boolean {
+  return member.contact.contact.awaitsList === true;
+}
+
 export interface RunsDeps {
   readonly host: () => ExtensionHost;
   readonly known: () => Pick<MemberList, 'get'>;

@@ -1,0 +1,176 @@
+// Decides when a new agent has the cluster's list for the first time, and tells the other members.
+//
+// A member that is ready has the list, so one comparison with it is enough. A member that waits, too, may know as little
+// as this agent. But in a cold start nobody is ready. So waiting members count once they outnumber the seeds that are
+// silent or refuse, behind which a running cluster could be.
+//
+// Invariant: a list that was complete once stays so. Otherwise each agent that starts would make all others unready.
+//
+// Not covered: new agents with a wrong secret that outnumber the seeds which refuse them look like a new cluster.
+
+import type { Runtime, Timer } from '../base/contracts/runtime.js';
+import { localViewOf } from '../base/local-view.js';
+import { picked } from '../base/runtime/random.js';
+import type { SeedCensus } from '../base/seed-census.js';
+import type { AgentRows } from '../cluster/hosting/agent-rows.js';
+import type { Cluster } from '../cluster/index.js';
+import { awaitsList, hasStates } from '../cluster/list/runs.js';
+import { memberOf } from '../cluster/member.js';
+import type { Member } from '../cluster/members/member-list.js';
+import { isLiving } from '../cluster/members/state.js';
+import { whyNotAdmitted } from './readiness.js';
+
+/** This long after its start, the agent treats the list that it has as complete. Unheard seeds renew the wait. */
+const WAIT_MS = 30_000;
+/** A refusal counts for this long after it has ended, so that a restart of the refusing agent changes nothing. */
+const REFUSAL_MS = 30_000;
+/** The time for a seed to respond, and to turn out to be a member. Without a response, it then counts as silent. */
+const RESPONSE_MS = 1_000;
+const REVIEW_MS = 200;
+
+export interface FirstListDeps {
+  readonly cluster: Cluster;
+  readonly runtime: Runtime;
+  readonly rows: AgentRows;
+  /** The operator has said that the agent may be alone. */
+  readonly expectsNone: boolean;
+  /** Whether the agent remembers members from before its restart. */
+  readonly hasFormerMembers: boolean;
+}
+
+export class FirstList {
+  readonly #deps: FirstListDeps;
+  /** Whether the agent needs no other member. A joined node that has met no member may be the first one. */
+  readonly #mayBeFirst: boolean;
+  /** Whether its options let the agent start without the seeds that fail. */
+  readonly #ignoresFailedSeeds: boolean;
+  /** Each DNS query asks for the readiness, so the seeds are counted only in a review. */
+  #census: SeedCensus;
+  #refusals = { count: 0, message: '', until: 0 };
+  #waitsUntil: number;
+  #isComparing = false;
+  #timer: Timer | undefined;
+
+  constructor(deps: FirstListDeps) {
+    const { cluster, runtime, expectsNone, hasFormerMembers } = deps;
+    const { state } = cluster.node;
+    this.#deps = deps;
+    this.#ignoresFailedSeeds = expectsNone || (state === 'alone' && !hasFormerMembers);
+    this.#mayBeFirst =
+      this.#ignoresFailedSeeds || (state === 'joined' && cluster.members().length === 1 && !hasFormerMembers);
+    this.#census = this.#seeds.census();
+    this.#waitsUntil = runtime.now() + WAIT_MS;
+    this.#review();
+  }
+
+  /** Why the agent has no list yet, and what it will do if none comes. */
+  whyMissing(): string | undefined {
+    const { cluster, runtime, rows } = this.#deps;
+    if (!awaitsList(rows.members.get(cluster.node.id) as Member)) return undefined;
+    const obstacle = whyNotAdmitted(cluster) ?? this.#whyRefused();
+    if (obstacle !== undefined) return obstacle;
+    const now = runtime.now();
+    if (now >= this.#waitsUntil && this.#census.hasUnheardSeeds) this.#waitsUntil = now + WAIT_MS;
+    const leftMs = this.#waitsUntil - now;
+    const lack = leftMs > 0 ? (this.#whyNoCluster() ?? this.#whyNoRows()) : undefined;
+    if (lack !== undefined) return `${lack} in ${Math.ceil(leftMs / 1_000)} s`;
+    rows.describe({ awaitsList: undefined });
+    return undefined;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  get #seeds() {
+    return localViewOf(this.#deps.cluster.node).seeds;
+  }
+
+  #review(): void {
+    const { cluster, runtime, rows } = this.#deps;
+    const now = runtime.now();
+    const { refusing: count, refusal } = this.#census;
+    if (count >= this.#refusals.count || now >= this.#refusals.until)
+      this.#refusals = { count, message: refusal?.message ?? '', until: now + REFUSAL_MS };
+    if (this.whyMissing() === undefined) return;
+    if (!rows.hasComparedWithReady() && whyNotAdmitted(cluster) === undefined) {
+      // A node that has a peer takes its time with the other seeds.
+      if (cluster.node.routing.size > 0) this.#seeds.askUntriedSeeds();
+      void this.#compareWithReadyMember();
+    }
+    this.#timer = runtime.setTimer(REVIEW_MS, () => {
+      this.#census = this.#seeds.census();
+      this.#review();
+    });
+  }
+
+  /** Gossip may say that a member is ready before it brings that member's list. */
+  async #compareWithReadyMember(): Promise<void> {
+    const { runtime, rows } = this.#deps;
+    const ready = this.#others().filter((member) => member.state === 'alive' && !awaitsList(member));
+    const [member] = picked(runtime, ready, 1);
+    if (member === undefined || this.#isComparing) return;
+    this.#isComparing = true;
+    await rows.compareWith(member.contact);
+    this.#isComparing = false;
+  }
+
+  #others(): Member[] {
+    const { cluster, rows } = this.#deps;
+    return [...rows.members].filter((member) => isLiving(member) && member.contact.id !== cluster.node.id);
+  }
+
+  /** The living members, this agent included, and the seeds that respond without being members. */
+  get #reachedCount(): number {
+    const { members } = this.#deps.rows;
+    const ids = this.#census.hopeful.flatMap(({ id }) => (id && members.get(id) === undefined ? id : []));
+    return members.living + new Set(ids).size;
+  }
+
+  /** Unlike the other causes, this one does not end with time. */
+  #whyRefused(): string | undefined {
+    const { rows, expectsNone } = this.#deps;
+    const { count, message } = this.#refusals;
+    if (expectsNone || rows.hasComparedWithReady() || this.#reachedCount > count) return undefined;
+    return `its seeds or former members refuse this agent: ${message}`;
+  }
+
+  /** Why the members that the agent knows may not be its cluster. */
+  #whyNoCluster(): string | undefined {
+    const { runtime, rows } = this.#deps;
+    const hasMembers = rows.hasCompared() && rows.members.living > 1;
+    if (hasMembers && rows.hasComparedWithReady()) return undefined;
+    const { awaitedSource, hasUnheardSeeds, hopeful, silent } = this.#census;
+    if (awaitedSource !== undefined)
+      return `the source ${awaitedSource} has not answered yet, and this agent goes on without it`;
+    if (!hasMembers && !this.#mayBeFirst)
+      return 'this agent has reached no other member yet, and goes on alone';
+    if (this.#others().some((member) => member.state === 'alive' && !awaitsList(member)))
+      return 'this agent waits for the list of a member that is ready, and goes on without it';
+    const open = hopeful.filter(({ id }) => id === undefined || rows.members.get(id) === undefined);
+    const isAsking =
+      open.some(({ triedAt = Infinity }) => runtime.now() < triedAt + RESPONSE_MS) ||
+      (this.#ignoresFailedSeeds && hasUnheardSeeds);
+    if (isAsking) return 'this agent is still asking its seeds, and goes on without them';
+    const missed = silent + this.#refusals.count + open.filter(({ id }) => id === undefined).length;
+    if (this.#ignoresFailedSeeds || this.#reachedCount > missed) return undefined;
+    return `this agent has reached only agents that are new, too. It cannot reach ${missed} of its seeds, and goes on without them`;
+  }
+
+  /**
+   * A comparison is not enough: an agent that is starting responds to it, but sends its rows only when it has restored
+   * them all. Each agent sends a table, even an empty one, unless it still waits for a role that it needs. A program
+   * that uses the library may never send one.
+   */
+  #whyNoRows(): string | undefined {
+    const { directory } = this.#deps.rows;
+    const owesRows = (member: Member) =>
+      hasStates(member) &&
+      member.contact.contact.isStarting !== true &&
+      directory.origin(member.contact.id)?.isHidden !== false;
+    const awaited = this.#others().find(owesRows);
+    if (awaited === undefined) return undefined;
+    const { id, tags } = memberOf(awaited);
+    return `this agent waits for the registrations of ${tags.name ?? id}, and goes on without them`;
+  }
+}
