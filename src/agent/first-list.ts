@@ -20,8 +20,10 @@ import type { Member } from '../cluster/members/member-list.js';
 import { isLiving } from '../cluster/members/state.js';
 import { whyNotAdmitted } from './readiness.js';
 
-/** This long after its start, the agent treats the list that it has as complete. Unheard seeds renew the wait. */
+/** This long after its start, the agent treats the list that it has as complete. */
 const WAIT_MS = 30_000;
+/** A long list of seeds takes longer. The agent then waits until this long after the last has responded or failed. */
+const LAST_SEED_MS = 5_000;
 /** A refusal counts for this long after it has ended, so that a restart of the refusing agent changes nothing. */
 const REFUSAL_MS = 30_000;
 /** The time for a seed to respond, and to turn out to be a member. Without a response, it then counts as silent. */
@@ -70,7 +72,7 @@ export class FirstList {
     const obstacle = whyNotAdmitted(cluster) ?? this.#whyRefused();
     if (obstacle !== undefined) return obstacle;
     const now = runtime.now();
-    if (now >= this.#waitsUntil && this.#census.hasUnheardSeeds) this.#waitsUntil = now + WAIT_MS;
+    if (this.#census.hasUnheardSeeds) this.#waitsUntil = Math.max(this.#waitsUntil, now + LAST_SEED_MS);
     const leftMs = this.#waitsUntil - now;
     const lack = leftMs > 0 ? (this.#whyNoCluster() ?? this.#whyNoRows()) : undefined;
     if (lack !== undefined) return `${lack} in ${Math.ceil(leftMs / 1_000)} s`;
