@@ -25,6 +25,7 @@ const PARTS = [
   'tracing',
   'frameworks',
   'frames',
+  'starts',
 ] as const;
 
 export const flags = {
@@ -45,9 +46,11 @@ export const flags = {
   baseline: choice(['redis', 'released', 'none'], 'overload: what else runs the same job', 'redis'),
   conversations: integer(1, 1_000_000, 'differential and tracing: conversations', 20_000),
   released: text(
-    'a built clone of an earlier release, for upgrade, rollback, overload, forwarding, differential and tracing',
+    'a built clone of an earlier release, for upgrade, rollback, overload, forwarding, differential, tracing and starts',
   ),
   seed: seed(1),
+  seeds: integer(1, 1_000, 'starts: runs of each healthy group', 100),
+  tries: integer(0, 1_000, 'starts: runs with each fault', 10),
   json: file('where the results are written'),
 };
 

@@ -11,6 +11,7 @@ import { frameworks } from './frameworks.js';
 import { overload } from './overload.js';
 import { restart, rollback } from './recovery.js';
 import { standbys } from './standbys.js';
+import { starts } from './starts.js';
 import { deploy, faults } from './stories.js';
 import { upgrade } from './upgrade.js';
 
@@ -27,6 +28,7 @@ const parts = {
   tracing,
   frameworks,
   frames,
+  starts,
 };
 
 export { flags } from './flags.js';

@@ -1,7 +1,7 @@
 // The package path `disgover/actors`: one actor for each name across all processes, built on a node's `claim`.
 //
 // `activations.ts` starts and stops the local actors, `locator.ts` says where a call must go, and `http/` brings
-// requests and sockets there. `reachability/` makes a host stand aside while the others cannot reach it.
+// requests and sockets there. `reachability/` notices when other hosts cannot reach this one.
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
@@ -92,7 +92,8 @@ export function actors<Actor, Data extends object = object>(
   }
 
   function attachTo(server: Server, nameOf: Attachment['nameOf']): () => void {
-    const detach = attach(server, { ...shared, runtime: node.runtime, router, nameOf });
+    const onListening = () => reachability.firstCheck.start();
+    const detach = attach(server, { ...shared, runtime: node.runtime, router, nameOf, onListening });
     const intake = Intake.of(server, node.runtime);
     // A server that does not listen may be part of a simulation, whose URLs must not be dialled.
     const endpoint: Endpoint = {
@@ -103,6 +104,7 @@ export function actors<Actor, Data extends object = object>(
       overloadedAt: () => intake.overloadedAt,
     };
     reachability.endpoints.add(endpoint);
+    if (server.listening) onListening();
     return () => {
       reachability.endpoints.delete(endpoint);
       detach();
@@ -113,6 +115,11 @@ export function actors<Actor, Data extends object = object>(
     const reasons: ActorsReadiness['reasons'][number][] = [...node.readiness().reasons];
     const { problem } = reachability;
     if (problem !== undefined) reasons.push({ name: 'unreachable', message: problem });
+    else if (reachability.firstCheck.result === 'checking')
+      reasons.push({
+        name: 'checking',
+        message: `no other host has tried this new host's url yet: ${settings.url}`,
+      });
     const longestMs = view.longestPledgeMs();
     if (settings.leaseMs > longestMs) {
       const message = `the nodes refuse a lease of ${settings.leaseMs} ms: first raise their maxLeaseMs of ${longestMs}`;

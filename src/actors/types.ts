@@ -88,7 +88,7 @@ export interface ActorCounters {
 
 /** The reasons of the node, and those of this kind of actor. */
 export type ActorsReadiness = Readiness<
-  Readiness['reasons'][number]['name'] | 'unreachable' | 'leaseRefused' | 'draining'
+  Readiness['reasons'][number]['name'] | 'checking' | 'unreachable' | 'leaseRefused' | 'draining'
 >;
 
 /** An `IncomingMessage` of `node:http`. */

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { Complaints } from '../../src/actors/reachability/complaints.js';
-import { type Reach, SelfCheck, type Verdict } from '../../src/actors/reachability/self-check.js';
+import type { Verdict } from '../../src/actors/reachability/round.js';
+import { type Reach, SelfCheck } from '../../src/actors/reachability/self-check.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { VirtualRuntime } from '../../src/testing/index.js';
 

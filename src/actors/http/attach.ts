@@ -25,6 +25,7 @@ export interface Attachment {
   readonly reports: Reports;
   readonly router: Pick<Router<unknown>, 'route' | 'isLeaving'>;
   readonly nameOf: (request: IncomingMessage) => Destination | PromiseLike<Destination>;
+  onListening(): void;
 }
 
 /** One event of the server. */
@@ -75,6 +76,7 @@ function isGateway({ settings }: Attachment): boolean {
 function interceptorOf(server: Server, emit: Emit): Emit {
   return (event, ...given) => {
     const attachments = attachmentsOf.get(server) as Attachment[];
+    if (event === 'listening') for (const attachment of attachments) attachment.onListening();
     if (!EVENTS.has(event) || attachments.length === 0) return emit(event, ...given);
     const [request, response, firstBytes] = given as [IncomingMessage, ServerResponse & Duplex, Uint8Array];
     // A listener may pass its request on to another event, as from `checkContinue` to `request`.

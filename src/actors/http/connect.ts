@@ -44,12 +44,14 @@ export interface ConnectOptions {
   /** What is wrong with `tls`. It explains a failure better than the error of Node.js does. */
   readonly tlsMistake?: DisgoverError | undefined;
   readonly timeoutMs: number;
+  /** The origin's host is a name, and has an address. */
+  readonly onResolved?: (() => void) | undefined;
 }
 
 /** @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`; the guard's error. */
 export function connect(
   origin: Origin,
-  { guard, tls, tlsMistake, timeoutMs }: ConnectOptions,
+  { guard, tls, tlsMistake, timeoutMs, onResolved }: ConnectOptions,
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     if (guard !== undefined) checkOrigin(origin, guard);
@@ -72,6 +74,7 @@ export function connect(
     const onTimeout = () =>
       socket.destroy(new DisgoverError('DIAL_FAILED', `${url}: no connection in ${timeoutMs} ms`));
     socket.on('timeout', onTimeout).on('error', onError);
+    if (onResolved) socket.once('lookup', (error) => error || onResolved());
     socket.once(isSecure ? 'secureConnect' : 'connect', () => {
       socket.off('timeout', onTimeout).setTimeout(0).setNoDelay(true);
       readOnAfterReset(socket);

@@ -5,7 +5,8 @@
 // too. All three look like a `fetch` of a reserved name. So they need the receiver's key, never reach `nameOf` or
 // the application, and get the status 400 from an earlier release.
 
-import { ClientRequest } from 'node:http';
+import { ClientRequest, type IncomingHttpHeaders } from 'node:http';
+import { isIP } from 'node:net';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
@@ -13,10 +14,11 @@ import type { Disgover } from '../../node/disgover.js';
 import { hostKeyOf } from '../host-key.js';
 import type { Settings } from '../options.js';
 import { HOST_PREFIX } from '../other-hosts.js';
-import { probeMsOf, type Verdict } from '../reachability/self-check.js';
+import type { Finding } from '../reachability/reachability.js';
+import { probeMsOf } from '../reachability/round.js';
 import { actorHeader } from './called-actor.js';
 import { connect, originOf, requestFailure, urlOf } from './connect.js';
-import { ACTOR, FORWARDED, REACHED } from './headers.js';
+import { ACTOR, FORWARDED, REACHED, RESOLVED } from './headers.js';
 import type { Incoming } from './incoming.js';
 import { respond } from './refuse.js';
 
@@ -54,10 +56,14 @@ export class Probes {
   }
 
   /** Rejects if the witness cannot be reached. */
-  async ask(witness: Contact): Promise<Verdict> {
+  async ask(witness: Contact): Promise<Finding> {
     const { url, key, leaseMs } = this.#deps.settings;
-    const question = `${DIAL}${originOf(url, 'actors: url').url} ${key}`;
-    return this.#send(urlOf(witness), hostKeyOf(witness), question, 2 * probeMsOf(leaseMs));
+    const own = originOf(url, 'actors: url');
+    const question = `${DIAL}${own.url} ${key}`;
+    const headers = await this.#send(urlOf(witness), hostKeyOf(witness), question, 2 * probeMsOf(leaseMs));
+    if (headers[REACHED] === undefined) return undefined;
+    if (headers[REACHED] === 'yes') return true;
+    return isIP(own.host) === 0 && headers[RESOLVED] !== 'yes' ? 'unresolved' : false;
   }
 
   tellUndialled(owner: Contact): void {
@@ -70,42 +76,57 @@ export class Probes {
   async answer(name: string, incoming: Incoming): Promise<void> {
     const [, url, key] = name.split(' ');
     if (name === UNDIALLED) this.#deps.reachability.onUndialled();
-    const verdict = !name.startsWith(DIAL) || (await this.#probe(url, key));
-    const headers = verdict === undefined ? {} : { [REACHED]: verdict ? 'yes' : 'no' };
+    const headers = name.startsWith(DIAL) ? await this.#probe(url, key) : { [REACHED]: 'yes' };
     respond(incoming, { status: 204, message: '' }, { headers });
   }
 
-  async #probe(url: unknown, key: string | undefined): Promise<Verdict> {
-    if (this.#running >= MAX_RUNNING || !/^[\w.-]+$/.test(key ?? '')) return undefined;
+  /** Resolves to the headers that tell the result. There are none if this host has not tried. */
+  async #probe(url: unknown, key: string | undefined): Promise<Record<string, string>> {
+    if (this.#running >= MAX_RUNNING || !/^[\w.-]+$/.test(key ?? '')) return {};
     this.#running++;
+    const failure: Record<string, string> = { [REACHED]: 'no' };
+    const onResolved = () => {
+      failure[RESOLVED] = 'yes';
+    };
     try {
-      return (await this.#send(url, key, PROBE, probeMsOf(this.#deps.settings.leaseMs))) === true;
+      const headers = await this.#send(url, key, PROBE, probeMsOf(this.#deps.settings.leaseMs), onResolved);
+      return headers[REACHED] === 'yes' ? { [REACHED]: 'yes' } : failure;
     } catch (error) {
-      return FAILURES.has((error as DisgoverError).code) ? false : undefined;
+      return FAILURES.has((error as DisgoverError).code) ? failure : {};
     } finally {
       this.#running--;
     }
   }
 
   /** Uses a new connection, since a firewall may spare the established ones. */
-  async #send(url: unknown, key: string | undefined, name: string, ms: number): Promise<Verdict> {
+  async #send(
+    url: unknown,
+    key: string | undefined,
+    name: string,
+    ms: number,
+    onResolved?: () => void,
+  ): Promise<IncomingHttpHeaders> {
     // Release 0.5.0 has no key, and would pass the request to its application.
-    if (key === undefined) return undefined;
+    if (key === undefined) return {};
     const { node, settings } = this.#deps;
     const origin = originOf(url, 'the url of a host');
     const actor = actorHeader(key, { name, isFromDeactivate: false });
     const headers = { host: new URL(origin.url).host, [FORWARDED]: 'call', [ACTOR]: actor };
     const reason = () => new DisgoverError('TIMEOUT', `${origin.url} has not responded in ${ms} ms`);
     return withTimeout({ timers: node.runtime, ms, reason }, async (late) => {
-      const socket = await connect(origin, { guard: node.dialGuard, tls: settings.tls, timeoutMs: ms });
-      const reached = new Promise((resolve, reject) => {
+      const socket = await connect(origin, {
+        guard: node.dialGuard,
+        tls: settings.tls,
+        timeoutMs: ms,
+        onResolved,
+      });
+      const responded = new Promise<IncomingHttpHeaders>((resolve, reject) => {
         new ClientRequest({ createConnection: () => socket, path: PATH, headers })
-          .on('response', (response) => resolve(response.headers[REACHED]))
+          .on('response', (response) => resolve(response.headers))
           .on('error', (cause) => reject(requestFailure(origin.url, socket, cause)))
           .end();
       });
-      const value = await abortable(reached, late).finally(() => socket.destroy());
-      return value === undefined ? undefined : value === 'yes';
+      return abortable(responded, late).finally(() => socket.destroy());
     });
   }
 }

@@ -1,4 +1,5 @@
-// Connects the self-check of one kind of actor to its node, to its actors and to the other kinds at its `url`.
+// Connects the checks of one kind of actor to its node, to its actors and to the other kinds at its `url`. Read
+// `round.ts` first, then `first-check.ts` for a new host, and `self-check.ts` for one that gets a complaint.
 //
 // Those kinds share their evidence: a complaint about one starts the checks of all, and a request for one vetoes for all.
 // But each decides with its own witnesses, because only they can take its actors.
@@ -15,7 +16,9 @@ import { pingHost } from '../ping-host.js';
 import type { Reports } from '../reports.js';
 import { COMPLAINTS, type Complaint } from './complaints.js';
 import { FailedPings } from './failed-pings.js';
-import { type Reach, SelfCheck, type Verdict } from './self-check.js';
+import { FirstCheck } from './first-check.js';
+import type { Verdict } from './round.js';
+import { type Reach, SelfCheck } from './self-check.js';
 
 export interface ReachabilityDeps {
   readonly node: Disgover;
@@ -26,15 +29,20 @@ export interface ReachabilityDeps {
   readonly activations: Pick<Activations<unknown>, 'setAside'>;
 }
 
+/** `unresolved`: the witness has failed, but may not have found an address for the name in the URL. */
+export type Finding = Verdict | 'unresolved';
+
 /** A server at which this host answers the probes of witnesses. */
 export interface Endpoint {
   /** Asks the host with this offer to probe our URL. */
-  ask(witness: Contact): Promise<Verdict>;
+  ask(witness: Contact): Promise<Finding>;
   /** Tells an owner, at its URL, that our PINGs do not reach its node. */
   tellUndialled?(owner: Contact): void;
   /** When it was last so busy that the kernel may have dropped connections, as a firewall does. */
   overloadedAt(): number;
 }
+
+const ADVICE = 'check that url, the firewall, the certificate and any sidecar';
 
 const kindsAt = new WeakMap<Disgover, Set<Reachability>>();
 
@@ -42,6 +50,7 @@ export class Reachability {
   /** Without one, every probe would fail, so nothing is checked. */
   readonly endpoints = new Set<Endpoint>();
   readonly failedPings: FailedPings;
+  readonly firstCheck: FirstCheck;
   readonly #deps: ReachabilityDeps;
   readonly #check: SelfCheck;
   /** The requests of other hosts that are running here. Bounded by the connections of the application's server. */
@@ -61,15 +70,26 @@ export class Reachability {
       runtime: node.runtime,
       alarms: view.alarms,
       leaseMs: settings.leaseMs,
-      askWitnesses: (onVerdict) => this.#askWitnesses(onVerdict),
+      askWitnesses: (onVerdict) => this.#askWitnesses(false, onVerdict),
       vetoedAt: () => Math.max(...this.#kindsAtUrl().map((kind) => kind.#vetoedAt())),
       onChange: (reach) => this.#onChange(reach),
+    });
+    this.firstCheck = new FirstCheck({
+      alarms: view.alarms,
+      leaseMs: settings.leaseMs,
+      // The DNS may list a host only when it is ready.
+      askWitnesses: (onVerdict) => this.#askWitnesses(undefined, onVerdict),
+      hasJoined: () => !node.readiness().reasons.some(({ name }) => name === 'joining' || name === 'closed'),
+      hasPeers: () => node.routing.size > 0,
+      onFailing: () => this.#report(),
     });
     this.failedPings = new FailedPings({
       runtime: node.runtime,
       leaseMs: settings.leaseMs,
       tell: (owner) => [...this.endpoints][0]?.tellUndialled?.(owner),
     });
+    // Nobody needs to reach a gateway.
+    if (settings.maxActors === 0) this.firstCheck.end();
     kindsAt.set(node, new Set([...Reachability.allAt(node), this]));
     for (const complaint of COMPLAINTS)
       view.pingListeners.set(this.#idOf(complaint), () => this.#onComplaint(complaint));
@@ -78,13 +98,16 @@ export class Reachability {
   /** `undefined` unless other hosts cannot reach this one. */
   get problem(): string | undefined {
     const { reach } = this.#check;
-    if (reach === 'reachable') return undefined;
     const { url } = this.#deps.settings;
+    if (reach === 'reachable')
+      return this.firstCheck.result === 'unreachable'
+        ? `other hosts fail to reach this new host at ${url}, so it is not ready: ${ADVICE}`
+        : undefined;
     const finding =
       reach === 'aside'
         ? `other hosts cannot reach this host at ${url}, so it leaves its actors to them`
         : `another host cannot reach this host at ${url}, which keeps its actors unless a second one fails too`;
-    return `${finding}: check that url, the firewall, the certificate and any sidecar`;
+    return `${finding}: ${ADVICE}`;
   }
 
   /** A complaint is a PING for a reserved name, which an earlier release simply does not have. */
@@ -114,6 +137,7 @@ export class Reachability {
   close(): void {
     const { node, view } = this.#deps;
     this.#isClosed = true;
+    this.firstCheck.end();
     kindsAt.get(node)?.delete(this);
     for (const complaint of COMPLAINTS) view.pingListeners.delete(this.#idOf(complaint));
   }
@@ -124,20 +148,26 @@ export class Reachability {
     for (const kind of this.#kindsAtUrl()) kind.#check.onComplaint();
   }
 
-  async #askWitnesses(onVerdict: (verdict: Verdict) => void): Promise<void> {
+  async #askWitnesses(ifUnresolved: Verdict, onVerdict: (verdict: Verdict) => void): Promise<void> {
     const { settings, otherHosts } = this.#deps;
     const [endpoint] = this.endpoints;
     // Nobody needs to reach a gateway.
     if (endpoint === undefined || this.#isClosed || settings.maxActors === 0) return;
-    await otherHosts.visitOffers((offer) => endpoint.ask(offer).then(onVerdict));
+    await otherHosts.visitOffers(async (offer) => {
+      const finding = await endpoint.ask(offer);
+      onVerdict(finding === 'unresolved' ? ifUnresolved : finding);
+    });
   }
 
   #onChange(reach: Reach): void {
-    const { settings, reports, activations } = this.#deps;
+    this.#report();
+    this.#deps.activations.setAside(reach === 'aside');
+  }
+
+  #report(): void {
+    const { settings, reports } = this.#deps;
     const { problem } = this;
-    const lasts = () => this.#check.reach === reach;
-    if (problem !== undefined) reports.onUnreachable(settings.url, problem, lasts);
-    activations.setAside(reach === 'aside');
+    if (problem !== undefined) reports.onUnreachable(settings.url, problem, () => this.problem === problem);
   }
 
   #vetoedAt(): number {

@@ -1,28 +1,20 @@
 // Decides whether this host must leave its actors to others, because they cannot reach its `url`.
 //
-// A complaint is only a reason to check, since the caller may be the broken one. Nor can a host test its own URL, since
-// that passes no firewall. So it asks witnesses, in rounds: other hosts that take actors. They are asked at their own
-// URLs, so each verdict also proves that a successor can be reached. If no host reaches any other, nothing moves.
+// A complaint is only a reason to check, since the caller may be the broken one. So the host asks witnesses,
+// in the rounds of `round.ts`. If no host reaches any other, nothing moves.
 //
 // Invariant: a host stands aside only if, for a whole lease, witnesses have failed in every round, none has succeeded,
 // and nothing has vetoed. Two must have failed in the last round. It returns after the first round in which a witness
 // succeeds, or none gives a verdict.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
-
-/** Whether a witness has reached this host. `undefined` if it has not responded, or could not try. */
-export type Verdict = boolean | undefined;
+import { askRound, MIN_FAILURES, probeMsOf, type RoundDeps } from './round.js';
 
 /** A host that is `unreachable` only warns. One that is `aside` also runs no actors. */
 export type Reach = 'reachable' | 'unreachable' | 'aside';
 
-export interface SelfCheckDeps {
+export interface SelfCheckDeps extends RoundDeps {
   readonly runtime: Pick<Runtime, 'now'>;
-  readonly alarms: Pick<Alarms, 'after'>;
-  readonly leaseMs: number;
-  /** Resolves when no more verdicts will come, and never rejects. A late verdict does not count. */
-  askWitnesses(onVerdict: (verdict: Verdict) => void): Promise<unknown>;
   /** When a request of another host has last arrived, or this host was last too busy to accept connections. */
   vetoedAt(): number;
   onChange(reach: Reach): void;
@@ -30,13 +22,6 @@ export interface SelfCheckDeps {
 
 /** A caller complains when its attempts have failed for this long. */
 export const COMPLAIN_AFTER_MS = 1_000;
-/** With a single witness, nothing tells which of the two hosts is broken. */
-const MIN_FAILURES = 2;
-
-/** How long a witness tries. A round lasts at least as long, and at most twice as long. */
-export function probeMsOf(leaseMs: number): number {
-  return Math.min(Math.max(leaseMs / 4, 1_000), 5_000);
-}
 
 export class SelfCheck {
   readonly #deps: SelfCheckDeps;
@@ -66,8 +51,8 @@ export class SelfCheck {
     for (let failingMs = 0; ; ) {
       const startedAt = runtime.now();
       const rest = this.#sleep(this.#probeMs);
-      const failures = await this.#countFailures();
-      if (failures === 0) break;
+      const failures = await askRound(this.#deps);
+      if (failures === 'reached' || failures === 0) break;
       // A client can forge a veto, which must not bring actors back to a host that nobody reaches.
       if (this.#reach !== 'aside') {
         if (vetoedAt() >= since) break;
@@ -81,23 +66,6 @@ export class SelfCheck {
     // This limits the work that a broken caller can cause.
     await this.#sleep(2 * this.#probeMs);
     this.#isRunning = false;
-  }
-
-  /** 0 if any witness succeeds. */
-  #countFailures(): Promise<number> {
-    return new Promise((resolve) => {
-      let failures = 0;
-      const end = (result: number) => {
-        deadline.cancel();
-        resolve(result);
-      };
-      const deadline = this.#deps.alarms.after(2 * this.#probeMs, () => resolve(failures));
-      const counted = this.#deps.askWitnesses((verdict) => {
-        if (verdict === true) end(0);
-        if (verdict === false) failures++;
-      });
-      void counted.then(() => end(failures));
-    });
   }
 
   #become(reach: Reach): void {

@@ -2,10 +2,9 @@
 // scene gives the verdicts of probes. Complaints, offers, decisions and stops are the real ones.
 
 import type { Choose } from '../../support/choose.js';
-import { type ActorScene, type Host, LEASE_MS } from './scene.js';
+import { type ActorScene, type Host, LEASE_MS, reasonsOf } from './scene.js';
 
-const isUnreachable = ({ counters }: Host) =>
-  counters.readiness().reasons.some(({ name }) => name === 'unreachable');
+const isUnreachable = (host: Host) => reasonsOf(host).includes('unreachable');
 
 export async function blockUrl(scene: ActorScene, choose: Choose, victim: Host): Promise<void> {
   const caller = choose(scene.serving.filter((host) => host !== victim));

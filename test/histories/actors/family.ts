@@ -3,9 +3,10 @@
 import { type Choose, some } from '../../support/choose.js';
 import { slowRoundTripsMs } from '../faults.js';
 import type { Family } from '../runner.js';
+import { deployBadly } from './bad-deploy.js';
 import { blockUrl } from './blocked-url.js';
 import { type Change, historyOf } from './history.js';
-import { ActorScene, type Host, JOB, LEASE_MS } from './scene.js';
+import { ActorScene, type Host, JOB, LEASE_MS, reasonsOf } from './scene.js';
 
 const names = Array.from({ length: 10 }, (_, i) => `cart-${i}`);
 /** After a cut, the group needs this long to be one network again. */
@@ -120,6 +121,7 @@ const changes: Record<Change, (scene: ActorScene, choose: Choose) => Promise<unk
     }
   },
   block: (scene, choose) => blockUrl(scene, choose, victimOf(scene, choose)),
+  'bad deploy': deployBadly,
   quiet: (scene) => scene.runtime.sleep(5_000),
 };
 
@@ -167,6 +169,12 @@ export const actors: Family<ActorScene> = {
     scene.check(scene.openCalls === 0, 'a call does not end', `${scene.openCalls} calls`);
     const running = [...scene.running.keys()].join();
     scene.check(running === JOB, 'more or less than the job runs at rest', running);
+    for (const host of scene.serving)
+      scene.check(
+        reasonsOf(host).length === 0,
+        'a host is not ready at rest',
+        `${host.address}: ${reasonsOf(host)}`,
+      );
     const { node } = scene.serving[0] as Host;
     for (const name of names) {
       const found = await node.find({ name: `counter/${name}` }, { fresh: true, alive: true });

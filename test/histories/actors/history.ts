@@ -20,10 +20,10 @@ const CHANGES = [
   'quiet',
 ] as const;
 
-export type Change = (typeof CHANGES)[number] | 'block';
+export type Change = (typeof CHANGES)[number] | 'block' | 'bad deploy';
 
-/** In these histories, one of the steps blocks the url of a host. */
-const BLOCKED_ONE_IN = 4;
+/** By the seed, one step of a history blocks the url of a running host, or the urls of new ones. */
+const URL_FAULTS = ['block', undefined, 'bad deploy', undefined] as const;
 
 export interface ActorHistory extends History<Change> {
   readonly nodes: number;
@@ -42,7 +42,7 @@ export function historyOf(seed: number): ActorHistory {
     steps: numbered(
       seed,
       Array.from({ length: 3 }, (_, i) => ({
-        kind: seed % BLOCKED_ONE_IN === 0 && i === seed % 3 ? 'block' : choose(CHANGES),
+        kind: (i === seed % 3 && URL_FAULTS[seed % URL_FAULTS.length]) || choose(CHANGES),
       })),
     ),
   };

@@ -4,9 +4,10 @@
 // and one true count for each name. Only a host that is killed, cut off or paused for about a lease may lose counts.
 // A paused host learns late of a successor, but its activation gets no more calls, and its `stillOwns` is false.
 // A host whose url is blocked loses nothing, and gives its actors up only if no other host reaches it.
+// A new host is not ready while all others fail to reach it, and every other host is ready in the end.
 
 import { type Actors, actors } from '../../../src/actors/index.js';
-import { Reachability } from '../../../src/actors/reachability/reachability.js';
+import { type Finding, Reachability } from '../../../src/actors/reachability/reachability.js';
 import { type Contact, type Disgover, idOf } from '../../../src/index.js';
 import type { SimulatedProcess } from '../../../src/testing/index.js';
 import { type Choose, chooser } from '../../support/choose.js';
@@ -44,6 +45,9 @@ const FAILED_START = new Error('the store is down');
 const GRACE_MS = 10_000;
 const MAX_HOPS = 8;
 
+export const reasonsOf = ({ counters }: Host): string[] =>
+  counters.readiness().reasons.map(({ name }) => name);
+
 export class ActorScene extends Scene<ActorHistory, Host> {
   readonly hosts: Host[] = [];
   /** From the start of `activate` until the end of `deactivate`, a loss or a kill. The job is among them. */
@@ -57,6 +61,8 @@ export class ActorScene extends Scene<ActorHistory, Host> {
   keepsActors = false;
   /** Whether a firewall keeps one host from the url of another. */
   isBlocked = (_from: Host, _to: Host): boolean => false;
+  /** Whether the DNS has the name in a host's url. */
+  isListed = (_host: Host): boolean => true;
   /** The hosts that nobody has reached for over a lease. Their stops may outlast the block. */
   readonly everBlocked = new Set<Host>();
   readonly #choose: Choose;
@@ -75,7 +81,7 @@ export class ActorScene extends Scene<ActorHistory, Host> {
     return this.hosts.filter(({ state }) => state === 'serves');
   }
 
-  async start(address = `host-${this.#started}`, id?: string): Promise<void> {
+  async start(address = `host-${this.#started}`, id?: string): Promise<Host> {
     const { seed, replicas, idleMs } = this.history;
     const newId = idOf(`${seed} host-${this.#started++}`);
     const process = this.group.processOf(address);
@@ -102,9 +108,11 @@ export class ActorScene extends Scene<ActorHistory, Host> {
     reachability.endpoints.add({ ask: (offer) => this.#probe(host, offer), overloadedAt: () => -Infinity });
     const host: Host = { address, process, node, counters, reachability, state: 'serves' };
     this.hosts.push(host);
+    reachability.firstCheck.start();
     this.#standBy(host).catch(({ code }) =>
       this.check(code === 'ERR_CLOSED', 'a waiting claim rejects', code),
     );
+    return host;
   }
 
   async leave(host: Host): Promise<void> {
@@ -189,11 +197,12 @@ export class ActorScene extends Scene<ActorHistory, Host> {
     return this.hosts.findLast(({ address }) => address === (data as Pick<Host, 'address'>).address) as Host;
   }
 
-  async #probe(asker: Host, offer: Contact): Promise<boolean | undefined> {
+  async #probe(asker: Host, offer: Contact): Promise<Finding> {
     const witness = this.#hostOf(offer);
-    const verdict = this.isBlocked(asker, witness) ? undefined : !this.isBlocked(witness, asker);
+    const isAsked = this.isListed(witness) && !this.isBlocked(asker, witness);
+    const finding = this.isListed(asker) ? !this.isBlocked(witness, asker) : 'unresolved';
     await this.runtime.sleep(this.#choose([5, LEASE_MS / 4]));
-    return verdict;
+    return isAsked ? finding : undefined;
   }
 
   /** Runs the job whenever this host gets it, until its node closes. */
