@@ -91,6 +91,18 @@ export class OtherHosts {
     return Promise.all([...this.#peers().values()].map((peer) => this.#visitOffersAt(peer, asked, visit)));
   }
 
+  /** Like `visitOffers`, but if the known nodes have no offer, it searches the group for some. */
+  async searchOffers(visit: (offer: Contact) => unknown): Promise<unknown> {
+    const [survey, peers] = [this.#newSurvey(), this.#peers()];
+    await this.visitOffers((offer) => {
+      survey.hosts.add(offer);
+      return visit(offer);
+    });
+    if (survey.hosts.size > 0) return;
+    await this.#search(survey, peers);
+    return Promise.allSettled([...survey.hosts].map(visit));
+  }
+
   /** This node is among them if it listens, since it may be a relay. */
   #peers(): Map<string, Contact> {
     const { contact, routing } = this.#node;
@@ -112,12 +124,12 @@ export class OtherHosts {
     return Promise.allSettled([ask(peer), relayed.then((hosts) => Promise.allSettled(hosts.map(ask)))]);
   }
 
+  #newSurvey(): Survey {
+    return { at: this.#node.runtime.now(), hosts: new Set(), asked: new Set([this.#node.id]) };
+  }
+
   #askAll(): Survey {
-    const survey: Survey = {
-      at: this.#node.runtime.now(),
-      hosts: new Set(),
-      asked: new Set([this.#node.id]),
-    };
+    const survey = this.#newSurvey();
     const peers = this.#peers();
     const answers = [...peers.values()].map((peer) => this.#ask(peer, survey));
     const end = () => {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { ActorsOptions } from '../../src/actors/index.js';
 import { type Finding, Reachability } from '../../src/actors/reachability/reachability.js';
+import type { Disgover } from '../../src/index.js';
 import { FAULTS, hasEndedRight, STYLES, startCold } from '../support/cold-hosts.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 import { hostAt } from './with-hosts.js';
@@ -148,6 +149,21 @@ describe('a new host', () => {
       await group.start('second', ['first']);
       for (let i = 0; i < 30; i++, await group.runtime.sleep(100)) expect(host.reasons()).to.deep.equal([]);
     }));
+
+  for (const listen of [true, false])
+    it(`finds a witness outside its routing table, if it is ${listen ? 'listening' : 'client-only'}`, () =>
+      new SimulatedGroup(1, { k: 3, replicas: 3 }).run(async (group) => {
+        await group.startMany(40);
+        const node = await group.start('new', ['node-0'], { listen });
+        await group.runtime.sleep(5_000);
+        const known = [node.id, ...node.routing.contacts().map(({ id }) => id)];
+        const witness = group.nameOf(group.all.find(({ id }) => !known.includes(id)) as Disgover);
+        hostAt(group, witness, []);
+        const host = newHost(group, 'new');
+        host.findings = { [witness]: false };
+        for (let i = 0; i < 100; i++, await group.runtime.sleep(100)) expect(host.reasons()).not.to.be.empty;
+        expect(host.reasons()).to.deep.equal(['unreachable']);
+      }));
 
   it('waits with its check until its node has joined', () =>
     new SimulatedGroup().run(async (group) => {

@@ -25,7 +25,7 @@ export interface ReachabilityDeps {
   readonly view: Pick<LocalView, 'alarms' | 'pingListeners' | 'pingHostOf'>;
   readonly settings: Settings;
   readonly reports: Reports;
-  readonly otherHosts: Pick<OtherHosts, 'visitOffers'>;
+  readonly otherHosts: Pick<OtherHosts, 'visitOffers' | 'searchOffers'>;
   readonly activations: Pick<Activations<unknown>, 'setAside'>;
 }
 
@@ -70,7 +70,8 @@ export class Reachability {
       runtime: node.runtime,
       alarms: view.alarms,
       leaseMs: settings.leaseMs,
-      askWitnesses: (onVerdict) => this.#askWitnesses(false, onVerdict),
+      askWitnesses: (onVerdict) =>
+        this.#askWitnesses((finding) => onVerdict(finding === 'unresolved' ? false : finding)),
       vetoedAt: () => Math.max(...this.#kindsAtUrl().map((kind) => kind.#vetoedAt())),
       onChange: (reach) => this.#onChange(reach),
     });
@@ -78,7 +79,8 @@ export class Reachability {
       alarms: view.alarms,
       leaseMs: settings.leaseMs,
       // The DNS may list a host only when it is ready.
-      askWitnesses: (onVerdict) => this.#askWitnesses(undefined, onVerdict),
+      askWitnesses: (onVerdict) =>
+        this.#askWitnesses((finding) => onVerdict(finding === 'unresolved' ? undefined : finding)),
       hasJoined: () => !node.readiness().reasons.some(({ name }) => name === 'joining' || name === 'closed'),
       hasPeers: () => node.routing.size > 0,
       onFailing: () => this.#report(),
@@ -148,15 +150,14 @@ export class Reachability {
     for (const kind of this.#kindsAtUrl()) kind.#check.onComplaint();
   }
 
-  async #askWitnesses(ifUnresolved: Verdict, onVerdict: (verdict: Verdict) => void): Promise<void> {
+  async #askWitnesses(onFinding: (finding: Finding) => void): Promise<void> {
     const { settings, otherHosts } = this.#deps;
     const [endpoint] = this.endpoints;
     // Nobody needs to reach a gateway.
     if (endpoint === undefined || this.#isClosed || settings.maxActors === 0) return;
-    await otherHosts.visitOffers(async (offer) => {
-      const finding = await endpoint.ask(offer);
-      onVerdict(finding === 'unresolved' ? ifUnresolved : finding);
-    });
+    const ask = (offer: Contact) => endpoint.ask(offer).then(onFinding);
+    // A search can be long, so it is only for a deploy that waits for the verdict.
+    await (this.firstCheck.result === 'ready' ? otherHosts.visitOffers(ask) : otherHosts.searchOffers(ask));
   }
 
   #onChange(reach: Reach): void {

@@ -17,6 +17,8 @@ export async function compareTracedWays(given: Package, firstSeed: number, count
   const spans = tracing
     .spans()
     .filter(({ attributes }) => attributes['http.response.status_code'] !== 431)
+    // New hosts have their urls probed.
+    .filter(({ attributes }) => !Object.values(attributes).includes('/.disgover/probe'))
     // The test also starts actors without a request.
     .filter((span) => span.name !== 'disgover.deactivate')
     .filter((span) => span.name !== 'disgover.activate' || span.parentSpanContext);
