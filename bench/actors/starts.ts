@@ -5,19 +5,18 @@ import { type ColdStart, FAULTS, hasEndedRight, STYLES, startCold } from '../../
 import type { Figure } from '../../test/support/runs/figures.js';
 import type { Parameters } from './flags.js';
 
-const SIZES = [1, 3, 20];
 const MAX_DELAY_MS = 2_000;
 
 type Build = NonNullable<ColdStart['build']>;
 
-export async function starts({ seed, seeds, tries, released }: Parameters): Promise<Figure[]> {
+export async function starts({ sizes, seed, seeds, tries, released }: Parameters): Promise<Figure[]> {
   const build =
     released === undefined
       ? undefined
       : await exportsOf<Build>(packagesOf(released, '').old, ['', '/actors', '/transports/memory']);
   const figures: Figure[] = [];
   for (const style of STYLES)
-    for (const hosts of SIZES) {
+    for (const hosts of sizes) {
       const runsOf = (count: number) =>
         Array.from({ length: count }, (_, i) => ({ seed: seed + i, hosts, style }));
       figures.push(...(await healthy(`${hosts}, ${style}`, runsOf(seeds), build)));

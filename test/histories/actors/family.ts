@@ -25,6 +25,13 @@ const startSome = (scene: ActorScene, count: number) =>
 const leaveAll = (scene: ActorScene, hosts: readonly Host[]) =>
   Promise.all(hosts.map((host) => scene.leave(host)));
 
+async function untilReady(scene: ActorScene, hosts: readonly Host[]): Promise<void> {
+  if (!scene.history.probesNewHosts) return;
+  const waiting = () => hosts.filter((host) => reasonsOf(host).length > 0);
+  for (let ms = 0; ms < 2 * LEASE_MS && waiting().length > 0; ms += 100) await scene.runtime.sleep(100);
+  scene.check(waiting().length === 0, 'a healthy new host stops a deploy', `${addressesOf(waiting())}`);
+}
+
 /** Half of the faults hit the host of the job. */
 function victimOf(scene: ActorScene, choose: Choose): Host {
   const any = choose(scene.serving);
@@ -77,7 +84,7 @@ const changes: Record<Change, (scene: ActorScene, choose: Choose) => Promise<unk
     const old = scene.serving;
     const size = Math.ceil(old.length / choose([1, 2, 4]));
     while (old.length > 0) {
-      await startSome(scene, Math.min(size, old.length));
+      await untilReady(scene, await startSome(scene, Math.min(size, old.length)));
       await leaveAll(scene, old.splice(0, size));
     }
   },

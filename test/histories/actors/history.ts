@@ -29,6 +29,8 @@ export interface ActorHistory extends History<Change> {
   readonly nodes: number;
   readonly replicas: number;
   readonly idleMs: number;
+  /** Whether new hosts have their urls probed, and deploys wait for that. Saved histories may lack it. */
+  readonly probesNewHosts?: boolean;
 }
 
 export function historyOf(seed: number): ActorHistory {
@@ -38,6 +40,7 @@ export function historyOf(seed: number): ActorHistory {
     nodes: choose([3, 5, 5, 8, 22]),
     replicas: choose([3, 3, 5, 20]),
     idleMs: choose([300, 3_000, 15_000]),
+    probesNewHosts: true,
     conditions: conditionsOf(seed),
     steps: numbered(
       seed,

@@ -108,7 +108,7 @@ export class ActorScene extends Scene<ActorHistory, Host> {
     reachability.endpoints.add({ ask: (offer) => this.#probe(host, offer), overloadedAt: () => -Infinity });
     const host: Host = { address, process, node, counters, reachability, state: 'serves' };
     this.hosts.push(host);
-    reachability.firstCheck.start();
+    if (this.history.probesNewHosts) reachability.firstCheck.start();
     this.#standBy(host).catch(({ code }) =>
       this.check(code === 'ERR_CLOSED', 'a waiting claim rejects', code),
     );
