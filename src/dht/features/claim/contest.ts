@@ -257,10 +257,12 @@ export class Contest {
    * The owner must have a lease: only then do we ask other nodes whether they still hear from it.
    */
   #stepForKnownSilentOwner(): AfterFind | undefined {
-    const { silentHosts } = this.#shared;
+    const { silentHosts, marks } = this.#shared;
     if (silentHosts.size === 0 || this.#hasTriedTakeOver || this.#isKnownToCluster) return undefined;
     const copy = this.#awaitedOwner ?? knownOwnerOf(this.#deps, this.#contact.id);
-    if (!copy?.leaseMs || !silentHosts.isKnownSilent(copy)) return undefined;
+    // A new process at the owner's address does not prolong its pledges.
+    const isAwaited = copy !== undefined && copy === this.#awaitedOwner && marks.isPledged(copy);
+    if (!copy?.leaseMs || !(isAwaited || silentHosts.isKnownSilent(copy))) return undefined;
     if (Math.max(copy.stamp, this.#ignoredStamp) < this.#newestRegistration.stamp) return undefined;
     this.#awaitedOwner = copy;
     this.#turn.releaseBallotSlot();

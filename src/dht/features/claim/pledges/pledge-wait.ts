@@ -72,19 +72,23 @@ export class PledgeWait {
     return this.#deps.options.runtime.now() > this.#ownersLeaseEnd;
   }
 
-  /** Waits for the pledges after a won ballot. Unless they are given, resolves to the pause before the next round. */
+  /** Waits for the pledges after a won ballot. Unless the claim may take them, resolves to the pause before the next round. */
   async afterBallot(signal: Abortable): Promise<number | undefined> {
+    const pauseMs = this.#pledge.isGiven ? undefined : await this.#awaitPledges(signal);
+    const headStartLeftMs = this.#headStartMs - this.#pledge.book.msSinceExpiry;
+    return pauseMs ?? (headStartLeftMs > 0 ? headStartLeftMs : undefined);
+  }
+
+  /** Resolves to a pause, unless the pledges are given. */
+  async #awaitPledges(signal: Abortable): Promise<number | undefined> {
     const pledge = this.#pledge;
-    const refusalMs = pledge.isGiven ? 0 : await this.#askForRefusalMs(signal);
-    const headStartLeftMs = this.#headStartMs - pledge.book.msSinceExpiry;
-    if (refusalMs === 0 && headStartLeftMs > 0) return headStartLeftMs;
-    if (pledge.isGiven) return undefined;
+    const refusalMs = await this.#askForRefusalMs(signal);
     // Though a quorum has no other pledge, a node counts only once it is old, and from its last doubt.
-    const awaitPledges = (ms: number) => pledge.askUntil(() => pledge.isGiven, ms, signal);
-    if (refusalMs === 0) await awaitPledges(this.#momentMs);
+    const askFor = (ms: number) => pledge.askUntil(() => pledge.isGiven, ms, signal);
+    if (refusalMs === 0) await askFor(this.#momentMs);
     const { youthMs = 0 } = pledge.book;
     const areTooYoung = youthMs > PLEDGES_WAIT_MS / 2;
-    if (refusalMs === 0 && !areTooYoung) await awaitPledges(PLEDGES_WAIT_MS - this.#momentMs);
+    if (refusalMs === 0 && !areTooYoung) await askFor(PLEDGES_WAIT_MS - this.#momentMs);
     if (pledge.isGiven) return undefined;
     if (pledge.book.isTurnedAway) return times.reservedMs;
     if (areTooYoung) return Math.min(youthMs - PLEDGES_WAIT_MS / 4, times.reservedMs);
