@@ -10,9 +10,7 @@ export interface ProvingParts {
 }
 
 /** Adds the parts to the engine. A listening node also gets a ledger, from `serving.ts`. */
-export async function usePledges(
-  engine: BookDeps & GroupTermsDeps & ProvingParts,
-): Promise<void> {
+export async function usePledges(engine: BookDeps & GroupTermsDeps & ProvingParts): Promise<void> {
   engine.groupTerms = new GroupTerms(engine);
   engine.books = new Books(engine);
 }
