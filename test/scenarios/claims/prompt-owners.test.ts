@@ -167,6 +167,26 @@ describe('a free name', () => {
     }));
 });
 
+describe('a cold group', () => {
+  it('spreads its jobs over the hosts that wait for all of them', () =>
+    new SimulatedGroup(1, { ...ID_OF_KEY, quorum: 2, maxLeaseMs: LEASE_MS }).run(async (group) => {
+      await group.startMany(3);
+      const owners: string[] = [];
+      for (const host of ['a', 'b', 'c']) await group.start(host, SEEDS, CLIENT);
+      for (const host of ['a', 'b', 'c'])
+        for (let job = 0; job < 30; job++)
+          group
+            .get(host)
+            .claim({ name: `job ${job}` }, { wait: true })
+            .then(
+              () => owners.push(host),
+              () => {},
+            );
+      await group.runtime.sleep(LEASE_MS + 1_000);
+      expect(owners).to.have.length(30).and.include.members(['a', 'b', 'c']);
+    }));
+});
+
 describe('a young standby', () => {
   it('gets a name that no other host wants at once', () =>
     inGroup(3, 2, async (group) => {
@@ -193,6 +213,18 @@ describe('processes that have crashed at ever new addresses', () => {
 });
 
 describe("a peer's larger maxLeaseMs", () => {
+  it('is named at once as the reason why a claim waits', () =>
+    inGroup(4, 3, async (group) => {
+      await group.start('mistyped', SEEDS, { maxLeaseMs: 600_000 });
+      await group.runtime.sleep(2_000);
+      claimAt(group, 'node-0').catch(() => {});
+      await group.runtime.sleep(2_000);
+      const { warnings } = group.get('node-0').snapshot();
+      expect(warnings.find(({ condition }) => condition === 'claimUndecided')?.message).to.include(
+        '600000 (raised by a peer)',
+      );
+    }));
+
   it("takes no running host's readiness away", () =>
     inGroup(4, 3, async (group) => {
       expect(group.all.every((node) => node.readiness().isReady)).to.equal(true);

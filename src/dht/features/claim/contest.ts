@@ -49,6 +49,7 @@ export interface ContestDeps
   };
   readonly registrar: { isClaimedByTwin(id: ContactId): Promise<boolean> };
   readonly claims: {
+    readonly size: number;
     readonly findsOfFailedHosts: LazyMap<ContactId, Promise<undefined>>;
   };
 }
@@ -76,6 +77,7 @@ const SPLITS_WITHOUT_FIND = 2;
 /** A vote does not say why it abstains. A full holder reports the condition `storeFull` itself. */
 const HOLDERS_ABSTAIN =
   'most holders do not vote, normally because they are full: raise their heldBytes. Holders that are isolated, or of an earlier release, do not vote either';
+const NOT_DEAD_YET = 'its host does not count as dead yet';
 const SEEDS_LEAD_NOWHERE =
   'claims and actors wait for a second node, and the seeds have led to none yet. See node.bootstrap.explain()';
 const WAITS_FOR_SECOND_NODE =
@@ -178,6 +180,15 @@ export class Contest {
     if (pauseMs === undefined) return result;
     this.#hasTriedTakeOver ||= pledgeWait.isOwnersLeaseOver;
     this.#whyUndecided = pledge.whyNotGiven;
+    // The claim's timeout follows a peer's `maxLeaseMs`, so it would be long before anything says why.
+    const { youthMs } = pledge.book;
+    if (youthMs < Infinity && youthMs > (this.#deps.options.maxLeaseMs as number))
+      this.#deps.reports.raise({
+        name: 'claimUndecided',
+        key: 'raised',
+        warning: new DisgoverError('CLAIM_UNDECIDED', `no claim can win yet: ${this.#whyUndecided}`),
+        isLoud: true,
+      });
     pledge.stopAsking();
     this.keeps = 'none';
     return retryAfter(pauseMs);
@@ -188,6 +199,10 @@ export class Contest {
     this.keeps = 'none';
     this.#whyUndecided = 'its holders have not taken its contact';
     await abortable(Promise.all([cleanup, this.#deps.alarms.sleep(this.#pauseMs)]), this.#signal);
+  }
+
+  get #whyNotFound(): string {
+    return this.pledge === undefined ? NOT_DEAD_YET : 'it has a host, which this node has not found yet';
   }
 
   get #now(): number {
@@ -217,9 +232,11 @@ export class Contest {
     if (step === undefined) return RETRY_AT_ONCE;
     if (step.type === 'lose') return step;
     if (step.type === 'ballot') return this.#runBallotInGroup(step.dead);
-    this.#whyUndecided = 'its host does not count as dead yet';
+    this.#whyUndecided =
+      step.type === 'awaitPledges' ? 'it is still pledged to an unresponsive host' : this.#whyNotFound;
     if (step.type === 'findAgain') return retryAfter(this.#pauseMs);
     const owner = step.type === 'awaitHost' ? step.copy : step.dead.owner;
+    if (step.type === 'awaitHost') this.#whyUndecided = NOT_DEAD_YET;
     this.#whyUndecided += `: check the process at ${ownerTextOf(owner)}, and the network to it`;
     return step.type === 'awaitHost'
       ? this.#awaitHost(step.copy, step.until)
@@ -458,7 +475,7 @@ export class Contest {
         const isNewRegistration = this.#noteRegistration(outcome.stamp);
         // Look for the host of a new registration at once. If we already knew of it, pause to avoid a tight loop.
         if (!isNewRegistration) return retryAfter(this.#pauseMs);
-        this.#whyUndecided = 'its host does not count as dead yet';
+        this.#whyUndecided = this.#whyNotFound;
         return RETRY_AT_ONCE;
       }
       case 'changing':

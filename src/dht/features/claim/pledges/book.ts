@@ -23,7 +23,7 @@ import { leaseEndOf, leaseStartOf, NEVER, type Receipt, type Terms } from './rul
 export interface BookDeps extends KeepersDeps, BookRequestsDeps {
   readonly alarms: Alarms;
   readonly elapsed: ElapsedClock;
-  readonly groupTerms: { readonly current: Terms } | undefined;
+  readonly groupTerms: { readonly current: Terms; readonly hasDifferingPeers: boolean } | undefined;
   readonly ledger: Pick<Ledger, 'apply'> | undefined;
 }
 
@@ -102,26 +102,33 @@ export class Book {
     return this.#startOfNew(wantedName) > NEVER;
   }
 
-  /** For how long a quorum still refuses the wanted name. Infinite until that many nodes have responded. */
+  /** For how long no quorum is both old and free to pledge the wanted name. Infinite until that many nodes have responded. */
   refusalMsOf(name: Token): number {
-    const times = this.#keepers.all.map((keeper) => keeper.freeAt(name)).sort((a, b) => (a < b ? -1 : 1));
-    return Math.max(0, (times[this.terms.quorum - 1] ?? Infinity) - this.#deps.elapsed.now());
+    return this.#msUntilQuorum((keeper) => Math.max(keeper.freeAt(name), this.#oldAt(keeper)));
   }
 
-  /** Whether a quorum may still pledge the wanted name, if the nodes that have not responded yet do. */
+  /** Whether a quorum may still pledge the wanted name now, if the nodes that have not responded yet do. */
   mayBePledged(name: Token): boolean {
-    const refuses = (keeper: Keeper) => keeper.hasRefused(name) || (keeper.hasFailed && keeper.lacks(name));
-    return this.#keepers.all.filter((keeper) => !refuses(keeper)).length >= this.terms.quorum;
+    const now = this.#deps.elapsed.now();
+    const mayPledge = (keeper: Keeper) =>
+      keeper.freeAt(name) === Infinity
+        ? !keeper.hasFailed
+        : !keeper.lacks(name) && this.#oldAt(keeper) <= now;
+    return this.#keepers.all.filter(mayPledge).length >= this.terms.quorum;
   }
 
-  /** For how long fewer nodes than a quorum are old enough for a new claim. `undefined` until that many have responded. */
-  get youthMs(): number | undefined {
-    const { quorum, maxLeaseMs } = this.terms;
-    const times = this.#keepers.all.flatMap(({ receipt, hasFailed }) =>
-      receipt && !hasFailed ? receipt.receivedAt + maxLeaseMs - receipt.listenedMs : [],
-    );
-    const oldAt = times.sort((a, b) => (a < b ? -1 : 1))[quorum - 1];
-    return oldAt === undefined ? undefined : Math.max(0, oldAt - this.#deps.elapsed.now());
+  /** For how long fewer nodes than a quorum are old enough for a new claim. Infinite until that many have responded. */
+  get youthMs(): number {
+    return this.#msUntilQuorum((keeper) => this.#oldAt(keeper));
+  }
+
+  #oldAt({ receipt, hasFailed }: Keeper): number {
+    return receipt && !hasFailed ? receipt.receivedAt + this.terms.maxLeaseMs - receipt.listenedMs : Infinity;
+  }
+
+  #msUntilQuorum(timeOf: (keeper: Keeper) => number): number {
+    const times = this.#keepers.all.map(timeOf).sort((a, b) => (a < b ? -1 : 1));
+    return Math.max(0, (times[this.terms.quorum - 1] ?? Infinity) - this.#deps.elapsed.now());
   }
 
   /** How long ago another book has expired, as far as the nodes have said when they discarded it. */
@@ -178,7 +185,11 @@ export class Book {
   /** Whether so many nodes refuse this book's lease, or have no room, that no new name can get a quorum. */
   get isTurnedAway(): boolean {
     const keepers = this.#keepers.all;
-    const refusing = keepers.filter(({ response }) => response?.isFull || response?.edition === NO_EDITION);
+    // A node also ignores a request that was overtaken. It refuses the lease only if its `maxLeaseMs` differs.
+    const mayRefuseLease = this.#deps.groupTerms?.hasDifferingPeers;
+    const refusing = keepers.filter(
+      ({ response }) => response?.isFull || (mayRefuseLease && response?.edition === NO_EDITION),
+    );
     return refusing.length > 0 && keepers.length - refusing.length < this.terms.quorum;
   }
 
@@ -192,7 +203,8 @@ export class Book {
       return `nodes refuse a lease of ${this.lease.leaseMs} ms: raise their maxLeaseMs first`;
     if (keepers.filter(({ hasFailed, receipt }) => receipt && !hasFailed).length < quorum)
       return `fewer nodes respond than quorum: ${quorum}`;
-    return `fewer nodes than quorum: ${quorum} have listened for maxLeaseMs: ${maxLeaseMs}`;
+    const origin = maxLeaseMs === this.#deps.options.maxLeaseMs ? '' : ' (raised by a peer)';
+    return `fewer nodes than quorum: ${quorum} have listened for maxLeaseMs: ${maxLeaseMs}${origin}`;
   }
 
   /** NEVER unless the wanted name could be owned now. */

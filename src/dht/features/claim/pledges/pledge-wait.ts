@@ -18,6 +18,7 @@ import type { Pledge } from './pledge.js';
 
 export interface PledgeWaitDeps extends SplitBackoffDeps {
   readonly roundTrip: SplitBackoffDeps['roundTrip'] & { fewMs(count: number): number };
+  readonly claims: { readonly size: number };
   readonly books: { readonly isNewProcess: boolean } | undefined;
 }
 
@@ -25,6 +26,8 @@ export interface PledgeWaitDeps extends SplitBackoffDeps {
 const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
 /** Claimants spread their ballots over this many round trips, since they all learn the same time. */
 const SPREAD_ROUND_TRIPS = 8;
+const SPREAD_MS_PER_CLAIM = 5;
+const MAX_SPREAD_MS = 1_000;
 /** The head start of the other standbys, in pauses. They may have to find the owner again, and to break a tie. */
 const HEAD_START_PAUSES = 3;
 
@@ -55,6 +58,11 @@ export class PledgeWait {
     const now = options.runtime.now();
     this.#vote = { stamp, at: now };
     this.#ownersLeaseEnd = silentSince + leaseMs + roundTrip.pauseMs;
+    if (refusalMs === 0 && this.#headStartLeftMs > 0) {
+      this.#pledge.stopAsking();
+      this.#vote.at = now + this.#headStartLeftMs;
+      return this.#vote.at;
+    }
     // Pledges that outlast the owner's lease are a rival's, or the owner is running. A ballot shows which.
     if (refusalMs === 0 || now + refusalMs > this.#ownersLeaseEnd) return now;
     this.#pledge.stopAsking();
@@ -75,29 +83,23 @@ export class PledgeWait {
   /** Waits for the pledges after a won ballot. Unless the claim may take them, resolves to the pause before the next round. */
   async afterBallot(signal: Abortable): Promise<number | undefined> {
     const pauseMs = this.#pledge.isGiven ? undefined : await this.#awaitPledges(signal);
-    const headStartLeftMs = this.#headStartMs - this.#pledge.book.msSinceExpiry;
-    return pauseMs ?? (headStartLeftMs > 0 ? headStartLeftMs : undefined);
+    return pauseMs ?? (this.#headStartLeftMs > 0 ? this.#headStartLeftMs : undefined);
   }
 
   /** Resolves to a pause, unless the pledges are given. */
   async #awaitPledges(signal: Abortable): Promise<number | undefined> {
     const pledge = this.#pledge;
     const refusalMs = await this.#askForRefusalMs(signal);
-    // Though a quorum has no other pledge, a node counts only once it is old, and from its last doubt.
-    const askFor = (ms: number) => pledge.askUntil(() => pledge.isGiven, ms, signal);
-    if (refusalMs === 0) await askFor(this.#momentMs);
-    const { youthMs = 0 } = pledge.book;
-    const areTooYoung = youthMs > PLEDGES_WAIT_MS / 2;
-    if (refusalMs === 0 && !areTooYoung) await askFor(PLEDGES_WAIT_MS - this.#momentMs);
+    // Though a quorum has no other pledge, a node counts only from its last doubt.
+    if (refusalMs === 0) await pledge.askUntil(() => pledge.isGiven, PLEDGES_WAIT_MS, signal);
     if (pledge.isGiven) return undefined;
     if (pledge.book.isTurnedAway) return times.reservedMs;
-    if (areTooYoung) return Math.min(youthMs - PLEDGES_WAIT_MS / 4, times.reservedMs);
-    // Another claimant may reach more nodes, or older ones.
-    return refusalMs === 0 || refusalMs === Infinity ? PLEDGES_WAIT_MS : this.#pauseAfterRefusal(refusalMs);
-  }
-
-  get #momentMs(): number {
-    return Math.min(this.#deps.roundTrip.pauseMs, PLEDGES_WAIT_MS);
+    // Another claimant may reach more nodes.
+    if (refusalMs === 0 || refusalMs === Infinity) return PLEDGES_WAIT_MS;
+    const { youthMs } = pledge.book;
+    return youthMs > 0
+      ? Math.min(youthMs + this.#spreadMs(), times.reservedMs)
+      : this.#pauseAfterRefusal(refusalMs);
   }
 
   /** Waits for the responses of a quorum, and for a moment longer if the others could change the outcome. */
@@ -105,7 +107,8 @@ export class PledgeWait {
     const pledge = this.#pledge;
     const isKnown = () => pledge.refusalMs < Infinity;
     await pledge.askUntil(isKnown, PLEDGES_WAIT_MS, signal);
-    if (isKnown()) await pledge.askUntil(() => pledge.isSettled, this.#momentMs, signal);
+    const momentMs = Math.min(this.#deps.roundTrip.pauseMs, PLEDGES_WAIT_MS);
+    if (isKnown()) await pledge.askUntil(() => pledge.isSettled, momentMs, signal);
     return pledge.refusalMs;
   }
 
@@ -120,9 +123,21 @@ export class PledgeWait {
 
   /** In how long to ask, if the refusals end after this time. */
   #turnAfter(refusalMs: number): number {
-    const { options, roundTrip } = this.#deps;
-    const spreadMs = roundTrip.fewMs(SPREAD_ROUND_TRIPS) * randomFraction(options.runtime);
-    return refusalMs + spreadMs + this.#headStartMs;
+    return refusalMs + this.#spreadMs() + this.#headStartMs;
+  }
+
+  /** Each claim draws its own, so that the names go to different hosts. A busy host needs longer for its share. */
+  #spreadMs(): number {
+    const { options, roundTrip, claims } = this.#deps;
+    const ms = Math.max(
+      roundTrip.fewMs(SPREAD_ROUND_TRIPS),
+      Math.min(SPREAD_MS_PER_CLAIM * claims.size, MAX_SPREAD_MS),
+    );
+    return ms * randomFraction(options.runtime);
+  }
+
+  get #headStartLeftMs(): number {
+    return this.#headStartMs - this.#pledge.book.msSinceExpiry;
   }
 
   /** What this process grants the other claimants. */

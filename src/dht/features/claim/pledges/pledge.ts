@@ -47,7 +47,7 @@ export class Pledge {
       await abortable(this.book.askUntil(this.#name, isDone, ms), signal);
   }
 
-  /** For how long other processes' pledges keep a quorum from giving this one. Infinite if that is not known. */
+  /** For how long other processes' pledges, or the youth of nodes, keep a quorum from giving this one. Infinite if that is not known. */
   get refusalMs(): number {
     return this.#state === 'wanted' ? this.book.refusalMsOf(this.#name) : Infinity;
   }

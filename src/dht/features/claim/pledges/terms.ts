@@ -65,6 +65,10 @@ export class GroupTerms {
     return doAllDiffer ? Math.max(...peers.map(({ maxLeaseMs }) => maxLeaseMs || Infinity)) : Infinity;
   }
 
+  get hasDifferingPeers(): boolean {
+    return this.#greeted.size > 0;
+  }
+
   get hasPeerWithLargerQuorum(): boolean {
     return this.#differing.size > 0 && this.#differingPeers().some(({ quorum }) => quorum > this.#own.quorum);
   }
