@@ -9,8 +9,8 @@
 // that has dropped its version shows that the set has ended. Otherwise the elements stay, also if the sources are
 // unresponsive.
 //
-// Invariant: a result lacks elements of an earlier one only if a source has dropped them, or all sources have exited. That
-// holds for as long as a replica can live, and for as many sets as the cache can hold.
+// Invariant: a result lacks elements of an earlier one only if a source has dropped them, or all sources have exited and
+// this node is no host of the set. That holds for as long as a replica can live, and for as many sets as the cache can hold.
 
 import { LRUCache } from 'lru-cache';
 import { provesExit } from '../../../base/evidence.js';
@@ -44,6 +44,8 @@ interface SetRead {
   readonly versions: readonly Version[];
   /** Until then, the sources are not asked again, because unresponsive ones would delay each find. */
   standsUntil: number;
+  /** Whether this node had registered a part of the set at the time. */
+  readonly isOfHost: boolean;
 }
 
 /** What a source says about its version. `unknown`: it has exited, or is joining or closing. */
@@ -136,7 +138,13 @@ export class EarlierReads {
       contact.keepBytes();
       versions.push({ set: { ...copy, contact }, sources: [node] });
     }
-    return versions.length === 0 ? [] : [{ versions, standsUntil: -Infinity }];
+    return versions.length === 0
+      ? []
+      : [{ versions, standsUntil: -Infinity, isOfHost: this.#isHostOf(versions) }];
+  }
+
+  #isHostOf([version]: readonly Version[]): boolean {
+    return version !== undefined && this.#deps.contacts.registrations.has(version.set.contact.id);
   }
 
   /** Whether the read has elements that the result lacks, and its set has not ended. */
@@ -151,7 +159,9 @@ export class EarlierReads {
         sources.map((node) => Promise.race([this.#ask(node, set.contact, freshness), timeIsUp])),
       ),
     );
-    if (testimonies.includes('dropped') || !testimonies.includes('mayHave')) return false;
+    // A set ends only with its last host.
+    const isStillHosted = read.isOfHost && this.#isHostOf(versions);
+    if (testimonies.includes('dropped') || !(isStillHosted || testimonies.includes('mayHave'))) return false;
     read.standsUntil = this.#now + limits.cacheMs;
     return true;
   }
