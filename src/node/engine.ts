@@ -175,6 +175,7 @@ export class Engine extends WithOptions {
   relayService: ServingParts['relayService'] | undefined;
   watchers: ServingParts['watchers'] | undefined;
   ledger: ServingParts['ledger'];
+  merger: ServingParts['merger'] | undefined;
   replicaHooks: ServingParts['replicaHooks'] | undefined;
   relayHooks: ServingParts['relayHooks'] | undefined;
   answerFindNode: ServingParts['answerFindNode'] = (request, session) =>

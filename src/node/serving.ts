@@ -13,6 +13,7 @@ import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/features/claim/tak
 import { RelayService, type RelayServiceDeps } from '../dht/features/relay-service/relay-service.js';
 import { Watchers, type WatchersDeps } from '../dht/features/watch/watchers.js';
 import type { ReplicaHooks } from '../dht/kademlia/hooks.js';
+import { Merger, type MergerDeps } from '../dht/kademlia/join/merger.js';
 import { answerFindNode, type FindNodeDeps } from '../dht/requests/find-node.js';
 import type { ReceiveDeps } from '../net/rpc/receive.js';
 
@@ -28,10 +29,12 @@ export interface ServingParts {
   replicaHooks: ReplicaHooks;
   voterHooks: VoterHooks;
   relayHooks: RelayHooks;
+  merger: Merger;
   answerFindNode: ReceiveDeps['answerFindNode'];
 }
 
 type AllDeps = HolderDeps &
+  MergerDeps &
   TakeoverVotesDeps &
   ReservationsDeps &
   HandoffDeps &
@@ -43,6 +46,7 @@ type AllDeps = HolderDeps &
 /** Adds the parts to the engine. They read each other from it, so a constructor may use only earlier ones. */
 export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
   const engine = client as typeof client & ServingParts;
+  engine.merger = new Merger(engine);
   engine.takeoverVotes = new TakeoverVotes(engine);
   engine.reservations = new Reservations(engine);
   engine.holder = new Holder(engine);

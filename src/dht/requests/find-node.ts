@@ -21,6 +21,7 @@ import type { TakeoverVotes } from '../features/claim/takeover-votes.js';
 import { type BridgeHandlerDeps, onFindForPeer } from '../features/relay-service/handlers.js';
 import { onWatch, type WatchHandlerDeps } from '../features/watch/handlers.js';
 import { type ClosestNodesDeps, closestNodesFor } from '../kademlia/find-node.js';
+import type { Merger } from '../kademlia/join/merger.js';
 import type { Peers } from '../kademlia/join/peers.js';
 import type { Routing } from '../kademlia/routing/routing.js';
 
@@ -31,6 +32,7 @@ export type FindNodeDeps = ClosestNodesDeps &
   VoterHandlerDeps &
   BridgeHandlerDeps & {
     readonly routing: Pick<Routing, 'hasNodeOutside'>;
+    readonly merger: Pick<Merger, 'onFindNode'>;
     readonly peers: Pick<Peers, 'isUnreachedJoiner'>;
     readonly contacts: { readonly held: Pick<HeldContacts, 'isDeclined' | 'hostCountOf'> };
     readonly holder: Pick<Holder, 'isTakenOver' | 'hasDialBackFailed' | 'isDialingBack'>;
@@ -44,6 +46,7 @@ export type FindNodeDeps = ClosestNodesDeps &
 type Answer = Later<Nodes | Refusal>;
 
 export function answerFindNode(request: FindNode, session: Session, deps: FindNodeDeps): Answer {
+  deps.merger.onFindNode(request, session);
   const taken = takeAnnounced(request, session, deps);
   if (taken instanceof Promise) return taken.then((later) => answerWith(later, request, session, deps));
   return answerWith(taken, request, session, deps);

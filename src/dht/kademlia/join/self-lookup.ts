@@ -9,6 +9,7 @@ import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Routing } from '../routing/routing.js';
+import type { Merger } from './merger.js';
 
 export interface SelfLookupDeps {
   readonly options: { readonly k: number };
@@ -18,6 +19,7 @@ export interface SelfLookupDeps {
     Routing,
     'size' | 'isNeighbour' | 'newNeighbours' | 'verify' | 'checkLiveness' | 'refill'
   >;
+  readonly merger?: Pick<Merger, 'onSeedReply'> | undefined;
   readonly peers: {
     /** Resolves to the time from which other nodes can find this one. */
     lookUpSelf(
@@ -116,6 +118,9 @@ export class SelfLookup {
     if (routing.size === 0) return;
     const newNeighbours = routing.newNeighbours(listedNodes);
     if (!this.isRequested) return this.request(listedNodes);
+    const merging = isPoll ? undefined : this.#deps.merger?.onSeedReply(listedNodes);
+    // The other network must have noticed us before the next lookup says that we are joining.
+    if (merging !== undefined) await merging.then(() => this.#deps.alarms.sleep(2 * JOINER_GRACE_MS));
     // A seed that we reach only now may be in a separate network, so any node that it lists justifies a lookup.
     const nodesWorthLookup = wasUnreachable ? listedNodes : newNeighbours;
     // Polls are excluded: a seed that keeps listing a dead node would cause a lookup at every poll.
