@@ -2,7 +2,7 @@
 
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { hideCertificates, renewTls, tlsOf } from '../../transports/sockets/renew-tls.js';
+import { checkUndamaged, hideCertificates, renewTls, tlsOf } from '../../transports/sockets/renew-tls.js';
 import type { CertificateEnd } from '../base/contracts/transport.js';
 import { DisgoverError, detailOf, shown } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
@@ -261,6 +261,7 @@ export async function startAgentOn(
       instances: new Instances({ node, cluster, registry: restored }),
       store,
       dataDir,
+      maxSessions: options.node.maxSessions,
       diskSpace: () => (dataDir === undefined ? undefined : diskSpaceOf?.(dataDir)),
       certificates: () =>
         (certificates ??= certificateEnds(server?.tls, tlsOf(options.node.transport)?.server)),
@@ -294,6 +295,7 @@ export async function startAgentOn(
       const { http, services } = given;
       const { transport, seeds = [], secret = [] } = given.node;
       checkServices(services ?? []);
+      checkUndamaged(transport);
       // HTTP first, as it may throw: a public address without tokens is refused.
       reloadHttp(http);
       certificates = undefined;

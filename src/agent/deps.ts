@@ -23,6 +23,8 @@ export interface AgentDeps {
   /** The list of servers (see registry/instances.ts). */
   readonly instances: Instances;
   readonly store: Store;
+  /** The node's option, if it is given. */
+  readonly maxSessions?: number | undefined;
   readonly dataDir: string | undefined;
   /** `undefined` without a data directory. */
   readonly diskSpace: () => DiskSpace | undefined;

@@ -5,8 +5,9 @@ import { changesForLater } from '../../src/agent/config/reload.js';
 import type { Flags } from '../../src/agent/config/settings.js';
 import { type Agent, startAgent } from '../../src/agent/index.js';
 import { tcp } from '../../transports/tcp/index.js';
-import { serverTls } from '../support/certificates.js';
+import { pem, serverTls } from '../support/certificates.js';
 import { expectThrowsCode } from '../support/expect-code.js';
+import { warningsDuring } from '../support/process-warnings.js';
 import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const runtime = new StallFreeRuntime();
@@ -40,6 +41,26 @@ describe('an agent that reloads', () => {
     expectThrowsCode(() => second.reload(options), 'ERR_BAD_OPTION');
     expect(await first.node.ping(second.node.contact)).to.include({ id: second.id });
   });
+
+  for (const field of ['cert', 'key', 'ca'])
+    it(`refuses a ${field} that is cut off, although it starts with one, and warns`, async () => {
+      const whole = { ...serverTls, ca: pem('ca.crt') };
+      const tls = { ...whole, [field]: whole[field] + pem('other-ca.crt').slice(0, 300) };
+      const warnings = await warningsDuring(async () => {
+        agents.push(
+          await startAgent({
+            node: { transport: tcp({ tls }), expect: 1, runtime },
+            http: { ...http, tls: whole },
+          }),
+        );
+      });
+      expect(warnings.map(({ message }) => message).join()).to.include(`tls.${field}`);
+      const reload = (ofNode, ofHttp) => () =>
+        agents[0].reload({ node: { transport: tcp({ tls: ofNode }) }, http: { ...http, tls: ofHttp } });
+      expectThrowsCode(reload(tls, whole), 'ERR_TLS_KEY_MISMATCH');
+      expectThrowsCode(reload(whole, tls), 'ERR_TLS_KEY_MISMATCH');
+      await reload(whole, whole)();
+    });
 
   it('keeps its certificates if the new options name no transport', async () => {
     const agent = await startAgent({

@@ -1,10 +1,14 @@
 // Validates the TLS options and converts them for node:tls.
+
 import {
   createSecureContext,
   type SecureContext,
   type SecureContextOptions,
   type TlsOptions as ServerOptions,
 } from 'node:tls';
+import type { DisgoverError } from '../../src/base/errors.js';
+import { warnOnce } from '../../src/base/process-warnings.js';
+import { hasIncompleteBlock } from '../../src/io/files/pem.js';
 import { withTrustAnchors } from '../../src/io/sockets/trust-anchors.js';
 import { type CertificateEnd, checkHost, isLiteral, limits, typeName } from '../../src/plugin.js';
 import { endsOf } from './certificate-ends.js';
@@ -23,6 +27,8 @@ export interface CheckedTls {
   readonly trust: Trust;
   /** For `Transport.certificates`. */
   certificates: readonly CertificateEnd[] | undefined;
+  /** Set if a PEM is cut off. The rest of it is enough to start with, but must not replace a whole one. */
+  readonly damage: DisgoverError | undefined;
 }
 
 const FIELDS = ['cert', 'key', 'passphrase', 'ca', 'requestCert', 'servername'];
@@ -50,7 +56,10 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
     tls.ca === undefined
       ? undefined
       : pems('tls.ca', tls.ca).flatMap((pem) => readCertificates('tls.ca', pem));
+  const damage = damageOf(option, tls);
+  if (damage !== undefined) warnOnce(damage);
   return {
+    damage,
     server: { ...context, requestCert, rejectUnauthorized: true, handshakeTimeout: limits.handshakeMs },
     secureContext: makeContext(option, context),
     servername: servername === undefined ? undefined : checkServername(option, servername),
@@ -65,6 +74,15 @@ let defaultTls: CheckedTls | undefined;
 export function systemTrust(): CheckedTls {
   defaultTls ??= checkTls('transport', {}, { listens: false });
   return defaultTls;
+}
+
+function damageOf(option: string, tls: TlsOptions): DisgoverError | undefined {
+  const field = (['cert', 'key', 'ca'] as const).find((name) =>
+    [tls[name] ?? []].flat().some(hasIncompleteBlock),
+  );
+  return (
+    field && mismatch(`${option}.${field}`, 'it has an incomplete PEM block, so its file may be cut off')
+  );
 }
 
 function checkIdentity(

@@ -27,19 +27,11 @@ export function certificateNotes(listening: Listening, nameOf: (key: KeyName) =>
     );
   if (chain.some(({ validTo }) => msUntil(validTo) < 0))
     notes.push(`${certFile} has an expired intermediate certificate: other agents may refuse new sessions`);
-  if (ca !== undefined && boundariesIn(ca) > 2 * certificatesIn(ca).length)
-    notes.push(`${caFile} has an incomplete certificate, which is ignored`);
   return notes;
 }
 
 function certificatesIn(given: Pem): X509Certificate[] {
   return pems('tls', given).flatMap((pem) => readCertificates('tls', pem));
-}
-
-/** The number of lines that begin or end a certificate. */
-function boundariesIn(given: Pem): number {
-  const texts = [given].flat().map((pem) => Buffer.from(pem));
-  return texts.join().split('CERTIFICATE-----').length - 1;
 }
 
 /** The hosts that others dial, as far as the configuration names them. */

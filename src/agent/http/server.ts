@@ -48,7 +48,7 @@ export async function serveHttp(deps: AgentDeps, options: HttpOptions): Promise<
   let current = limitsOf(options);
   let guard = guardOf(options, current);
   const logRefusal = refusalLogger(log, runtime);
-  const connections = new Connections(() => current, maxOpenFiles());
+  const connections = new Connections(() => current, maxOpenFiles(), deps.maxSessions);
   const permits = new Permits(() => current, logRefusal);
   deps.metrics.gauge('watchers', 'Open requests that wait for changes.', () => permits.taken);
   const broadcast = new Broadcast(deps.cluster, runtime);
@@ -110,6 +110,7 @@ export async function serveHttp(deps: AgentDeps, options: HttpOptions): Promise<
       const next = limitsOf(changed);
       const renewed = tls && changed.tls && renewalOf(tls, changed.tls);
       const settings = renewed && serverTls(renewed);
+      if (settings?.damage) throw settings.damage;
       guard = guardOf({ ...changed, host, port }, next);
       if (settings) secure?.renew(settings);
       tls = renewed ?? tls;

@@ -5,8 +5,9 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { DisgoverError, quote, typeName } from '../../base/errors.js';
+import { warnOnce } from '../../base/process-warnings.js';
 import { decodeText } from '../../io/files/decode-text.js';
-import { pemOf } from '../../io/files/pem.js';
+import { hasIncompleteBlock, pemOf } from '../../io/files/pem.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 import type { EtcdOptions } from './etcd-options.js';
@@ -76,7 +77,10 @@ const mismatch = (why: string, cause: unknown) =>
   new DisgoverError('TLS_KEY_MISMATCH', `etcd: ${why}`, { cause });
 
 function certificatesIn(path: string): string {
-  const pem = pemOf(read(path));
+  const saved = read(path);
+  const pem = pemOf(saved);
+  if (hasIncompleteBlock(saved) && pem !== '')
+    warnOnce(mismatch(`${quote(path, 256)} has an incomplete PEM block, so it may be cut off`, undefined));
   try {
     // A secure context would ignore an authority that it cannot parse.
     new X509Certificate(pem);

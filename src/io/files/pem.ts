@@ -17,6 +17,13 @@ export function pemOf(saved: string | Uint8Array): string {
   }).join('');
 }
 
+/** Whether a block lacks its beginning or its end, as in a file that is still being written. `pemOf` leaves it out. */
+export function hasIncompleteBlock(saved: string | Uint8Array): boolean {
+  return /-----(?:BEGIN|END) |(?:^|\n)-{1,5}(?:(?<=-----)B(?:E(?:G(?:IN?)?)?)?)?$/.test(
+    decodeText(saved).text.replace(block, ''),
+  );
+}
+
 function linesOf(body: string): readonly string[] {
   // Headers, such as those of an encrypted key, must keep their lines.
   if (body.includes(':')) return body.trim().split(/[^\S\n]*\n[^\S\n]*/);

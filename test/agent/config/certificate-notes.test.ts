@@ -44,8 +44,4 @@ describe('the notes about a certificate', () => {
     expect(await notesOf('cluster', ca)).to.match(/does not name .?127\.0\.0\.1/);
     expect(await notesOf('server', ca, { 'tls.name': 'b.test' })).to.match(/does not name .?b\.test/);
   });
-
-  it('say that the file of the authorities is cut off', async () => {
-    expect(await notesOf('server', ca + otherCa.slice(0, 300))).to.include('incomplete certificate');
-  });
 });

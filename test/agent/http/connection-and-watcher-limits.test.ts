@@ -58,6 +58,16 @@ describe('Connections', () => {
     expect(outcomes[4]).to.include('ulimit -n');
   });
 
+  it('leaves an open file for each session that the node may have', () => {
+    const admittedWith = (maxSessions: number) => {
+      const connections = new Connections(() => limits.http, 8_192, maxSessions);
+      return (
+        Array.from({ length: 8_192 }, () => open(connections, '127.0.0.1').outcome).lastIndexOf(true) + 1
+      );
+    };
+    expect([512, 2_000].map(admittedWith)).to.deep.equal([6_144, 4_656]);
+  });
+
   it('lets only 256 refused connections wait for their requests', () => {
     const connections = limited({ connections: 0, watchers: 0 });
     const all = Array.from({ length: 300 }, () => open(connections, '10.0.0.7'));

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { expect } from 'chai';
-import { pemOf } from '../../../src/io/files/pem.js';
+import { hasIncompleteBlock, pemOf } from '../../../src/io/files/pem.js';
 import { pem } from '../../support/certificates.js';
 import { savedForms } from '../../support/saved-forms.js';
 
@@ -40,5 +40,18 @@ describe('pemOf', () => {
 
   it('is empty where there is none', () => {
     expect(['', 'text', own.slice(0, 100)].map(pemOf)).to.deep.equal(['', '', '']);
+  });
+});
+
+describe('hasIncompleteBlock', () => {
+  it('is true wherever a bundle breaks off within a block', () => {
+    const cuts = Array.from({ length: own.trimEnd().length - 1 }, (_, i) => own + own.slice(0, i + 1));
+    expect(cuts.filter((cut) => !hasIncompleteBlock(cut))).to.deep.equal([]);
+    expect(hasIncompleteBlock(own.slice(100) + own)).to.equal(true);
+  });
+
+  it('is false for whole blocks, with or without text between them', () => {
+    for (const text of [own, own.trimEnd(), `# Issuer\n${own}---\nsubject=CN=a\n${own}`])
+      expect(hasIncompleteBlock(text)).to.equal(false);
   });
 });

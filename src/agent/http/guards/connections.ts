@@ -3,13 +3,14 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { isLoopback } from '../../../base/address/host.js';
+import { limits as defaults } from '../../../base/limits.js';
 import type { HttpLimits } from '../options.js';
 import { OverLimit } from './over-limit.js';
 
 /** Connections above a limit that may wait for their request. Clients ignore an answer that comes earlier. */
 const MAX_REFUSED = 256;
-/** Open files that are left for peers, checks and the store. */
-const SPARE_FILES = 2_048;
+/** Open files that are left for checks, the store and handshakes, besides one for each session with a peer. */
+const SPARE_FILES = 1_536;
 
 type Limits = Pick<HttpLimits, 'connections' | 'connectionsPerClient' | 'requestsPerConnection' | 'watchers'>;
 
@@ -24,6 +25,7 @@ interface Connection {
 export class Connections {
   readonly #limits: () => Limits;
   readonly #maxFiles: number;
+  readonly #spareFiles: number;
   // Bounded by the limits and `MAX_REFUSED`.
   readonly #all = new Map<Socket, Connection>();
   readonly #wrapped = new WeakMap<Socket, Socket>();
@@ -32,9 +34,14 @@ export class Connections {
   #admitted = 0;
 
   /** `maxFiles`: how many files the process may open. */
-  constructor(limits: () => Limits, maxFiles = Number.POSITIVE_INFINITY) {
+  constructor(
+    limits: () => Limits,
+    maxFiles = Number.POSITIVE_INFINITY,
+    maxSessions: number = defaults.sessions,
+  ) {
     this.#limits = limits;
     this.#maxFiles = maxFiles;
+    this.#spareFiles = SPARE_FILES + maxSessions;
   }
 
   /** Returns a refusal if the connection cannot even wait for its request. The caller then closes it. */
@@ -88,7 +95,7 @@ export class Connections {
     const { connections, watchers, connectionsPerClient } = this.#limits();
     const open = `${this.#admitted} connections are open`;
     if (this.#admitted >= connections + watchers) return new OverLimit('BUSY', open, 'limits.connections');
-    if (this.#admitted >= Math.max(this.#maxFiles - SPARE_FILES, this.#maxFiles / 2))
+    if (this.#admitted >= Math.max(this.#maxFiles - this.#spareFiles, this.#maxFiles / 2))
       return new OverLimit(
         'BUSY',
         open,
