@@ -7,6 +7,7 @@ export type ConditionName =
   | 'sourceFailing'
   | 'isolated'
   | 'undiallable'
+  | 'outOfDescriptors'
   | 'peerUnresponsive'
   | 'belowQuorum'
   | 'quorumTooSmall'

@@ -1,6 +1,6 @@
 // Reports what happens in a node through events, metrics, the log and warnings. Reporting never blocks the node.
 
-import { warn } from '#platform';
+import { isOutOfDescriptors, warn } from '#platform';
 import { UNDECLARED_SET_ADVICE } from '../base/arbiter/sets.js';
 import type { Condition, Reporter } from '../base/conditions.js';
 import type { Logger } from '../base/contracts/logger.js';
@@ -51,6 +51,17 @@ const PASSING_CODES: ReadonlySet<FaultCode> = new Set(['DIAL_FAILED', 'TOO_MANY_
 /** An id that another owner has taken is no fault of this node. */
 const ID_TAKEN_CODES: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
 
+/** Connections then fail in both directions, through no fault of the peers or the advertised address. */
+function outOfDescriptors(): Condition {
+  const detail =
+    'this process has no file descriptor left, so it can neither open nor accept connections: raise ulimit -n or LimitNOFILE, or look for a leak';
+  return {
+    name: 'outOfDescriptors',
+    warning: new DisgoverError('TOO_MANY_OPEN_FILES', detail),
+    isLoud: true,
+  };
+}
+
 export interface ReportsDeps {
   /** If `hasLogger` is false, `logger` is a silent stub, and warnings are emitted with `process.emitWarning`. */
   readonly options: Pick<ResolvedOptions, 'logger' | 'metrics' | 'hasLogger' | 'runtime' | 'strict'>;
@@ -87,7 +98,8 @@ export class Reports implements Reporter {
   }
 
   raise(condition: Condition): boolean {
-    return this.warnings.add(condition);
+    const isMisleading = condition.warning.fault === 'DIAL_FAILED' && isOutOfDescriptors();
+    return this.warnings.add(isMisleading ? outOfDescriptors() : condition);
   }
 
   record(

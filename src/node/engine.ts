@@ -229,7 +229,7 @@ export class Engine extends WithOptions {
       return Promise.reject(DisgoverError.from(parsed));
     }
     return this.client.findNode(contact, query, options, (nodes) => {
-      if (nodes.dialBackFailed) this.bootstrap.onUnreached();
+      if (nodes.dialBackFailed) this.bootstrap.onUnreached(contact);
       if ('id' in query.target) {
         this.routing.addHints(nodes.contacts, contact);
         this.outOfReach.recordResponse(nodes, contact);

@@ -8,9 +8,9 @@ import { channel } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { clearInterval, setInterval } from 'node:timers';
 import type { TLSSocket } from 'node:tls';
+import { descriptorLimit, descriptorOf, lowestFreeDescriptor } from '../../src/base/platform/descriptors.js';
 import { msUntil } from '../../src/io/sockets/trust-anchors.js';
 import type { IdleLink } from '../../src/plugin.js';
-import { descriptorLimit, descriptorOf, lowestFreeDescriptor } from './descriptors.js';
 import { nextTick } from './next-tick.js';
 import { chainOf } from './peer-trust.js';
 

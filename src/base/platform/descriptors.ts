@@ -39,6 +39,10 @@ export function lowestFreeDescriptor(): number {
   }
 }
 
+export function isOutOfDescriptors(): boolean {
+  return lowestFreeDescriptor() === Number.POSITIVE_INFINITY;
+}
+
 function isExhausted(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException;
   return code === 'EMFILE' || code === 'ENFILE';

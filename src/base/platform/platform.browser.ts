@@ -15,6 +15,10 @@ export function mayHoldProxy(_object: object): boolean {
   return true;
 }
 
+export function isOutOfDescriptors(): boolean {
+  return false;
+}
+
 /** Prints a warning. `_code` is unused, because the message already starts with the code. */
 export function warn(message: string, _code: string, detail: string | undefined): void {
   console.warn(`disgover: ${message}`, ...(detail === undefined ? [] : [detail]));

@@ -5,6 +5,7 @@ import { tracingChannel } from 'node:diagnostics_channel';
 import { types } from 'node:util';
 
 export * from './crypto.js';
+export { isOutOfDescriptors } from './descriptors.js';
 
 /** Whether we run in a web page. By default a page keeps no routing hints and does not fill its buckets. */
 export const isPage = false;

@@ -150,6 +150,7 @@ export class Bootstrap implements BootstrapView {
   /** Called when a node enters the routing table. */
   onNodeAdded(node: EncodedContact): void {
     this.#deps.selfLookup.onNode(node);
+    this.reachability.onNodeAdded(node);
     this.#join.update();
   }
 
@@ -159,8 +160,8 @@ export class Bootstrap implements BootstrapView {
   }
 
   /** Called when a peer says that it cannot dial us. The result of `start` does not depend on so early a report. */
-  onUnreached(): void {
-    if (this.wasJoined) this.reachability.onUnreached();
+  onUnreached(peer: EncodedContact): void {
+    if (this.wasJoined) this.reachability.onUnreached(peer);
   }
 
   explain(): BootstrapReport {

@@ -72,7 +72,7 @@ interface SelfLookupProgress {
 export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
-  readonly bootstrap: ConcurrentJoinsDeps['bootstrap'] & { onUnreached(): void };
+  readonly bootstrap: ConcurrentJoinsDeps['bootstrap'] & { onUnreached(peer: EncodedContact): void };
   readonly dialPolicy: DialPolicy;
   readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
@@ -451,7 +451,7 @@ export class Peers {
       { target: { key: target } },
       { once: isLargeGroup },
       ({ contacts, dialBackFailed }) => {
-        if (dialBackFailed) this.#deps.bootstrap.onUnreached();
+        if (dialBackFailed) this.#deps.bootstrap.onUnreached(contact);
         this.#verifyBridges(contacts);
         return contacts;
       },
@@ -506,7 +506,7 @@ export class Peers {
   #askForOurNeighbours(seed: DialTarget) {
     const { self, client } = this.#deps;
     const readReply = ({ contacts, dialBackFailed }: Nodes, session: Session) => {
-      if (dialBackFailed) this.#deps.bootstrap.onUnreached();
+      if (dialBackFailed) this.#deps.bootstrap.onUnreached(session.peer as EncodedContact);
       return { listedNodes: contacts, session };
     };
     return client.findNode(seed, { target: { key: self.contact.key } }, {}, readReply);

@@ -3,24 +3,36 @@
 // A node with a wrong advertised address joins like any other, since it makes the connections. But it enters no routing
 // table, and no holder keeps its registrations. A peer that has failed to dial it back says so in its responses.
 //
-// Invariant: a node counts as undiallable only if a peer says so, and no peer has ever dialled its contact. So one
-// broken or lying peer cannot change the state of a node that others reach.
+// A firewall can also begin to block a node that peers have dialled before. Its open connections then hide that from it.
+//
+// Invariant: a node that has ever been dialled counts as undiallable only if several peers say so, they are most of its peers,
+// and nobody has dialled it for BLOCKED_MS since. So a few broken or lying peers cannot change its state. They get a warning.
 
+import { DisgoverError } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Alarm } from '../../../base/runtime/alarms.js';
+import { LatestMap } from '../../../base/runtime/latest-map.js';
+import { placeTextOf } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { KademliaDeps } from '../deps.js';
 
-export type ReachabilityDeps = Pick<KademliaDeps, 'self' | 'alarms' | 'reports' | 'routing'>;
+export type ReachabilityDeps = Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'>;
 
 /** By this time after the join, a neighbour's dial to us has succeeded or timed out. */
 const DIAL_BACK_MS = limits.handshakeMs + limits.requestFirstMs;
 const CONNECTION_CHECK_MS = 5_000;
+/** After a partition, peers still say that their last dial has failed. They try again within about a minute. */
+const BLOCKED_MS = 75_000;
 
 export class Reachability {
   readonly #deps: ReachabilityDeps;
   readonly #onChange: () => void;
   #status: 'unknown' | 'dialled' | 'undiallable' = 'unknown';
   #connectionAlarm: Alarm | undefined;
+  #dialledAt = Number.NEGATIVE_INFINITY;
+  /** The peers that have failed to dial this node since one last succeeded. */
+  #failedDiallers: { readonly since: number; readonly peers: LatestMap<ContactId, true> } | undefined;
 
   constructor(deps: ReachabilityDeps, onChange: () => void) {
     this.#deps = deps;
@@ -35,14 +47,62 @@ export class Reachability {
   onDialled(): void {
     const wasUndiallable = this.isUndiallable;
     this.#status = 'dialled';
+    this.#dialledAt = this.#deps.options.runtime.now();
+    this.#failedDiallers = undefined;
     if (wasUndiallable) this.#onChange();
   }
 
   /** A peer has failed to connect to our address. */
-  onUnreached(): void {
-    if (this.#status !== 'unknown' || this.#deps.self.isClientOnly) return;
+  onUnreached(peer: EncodedContact): void {
+    if (this.isUndiallable || this.#deps.self.isClientOnly) return;
+    if (this.#status === 'dialled') this.#onBlockedFor(peer);
+    else this.#becomeUndiallable();
+  }
+
+  /** A new neighbour checks our address. If no dial arrives, its response to us says whether it has tried in vain. */
+  onNodeAdded(node: EncodedContact): void {
+    const { options, alarms, routing } = this.#deps;
+    const since = options.runtime.now() - DIAL_BACK_MS;
+    if (this.#status !== 'dialled' || this.#dialledAt >= since) return;
+    alarms.after(DIAL_BACK_MS, () => {
+      if (this.#dialledAt < since && routing.isNeighbour(node)) routing.checkLiveness(node);
+    });
+  }
+
+  #becomeUndiallable(): void {
     this.#status = 'undiallable';
     this.#onChange();
+  }
+
+  #becomeUndiallableIfMostFail(): void {
+    const { options, routing } = this.#deps;
+    const failed = this.#failedDiallers;
+    if (failed === undefined || this.isUndiallable || options.runtime.now() < failed.since + BLOCKED_MS)
+      return;
+    const count = [...failed.peers.keys()].filter((id) => routing.get(id) !== undefined).length;
+    if (count > Math.max(1, Math.min(routing.size, options.k) / 2)) this.#becomeUndiallable();
+  }
+
+  /** Records the failure of a peer after others have succeeded. */
+  #onBlockedFor(peer: EncodedContact): void {
+    const { options, alarms, routing, reports, self } = this.#deps;
+    if (this.#failedDiallers === undefined)
+      alarms.after(BLOCKED_MS + 1, () => this.#becomeUndiallableIfMostFail());
+    this.#failedDiallers ??= { since: options.runtime.now(), peers: new LatestMap(options.k) };
+    const failed = this.#failedDiallers;
+    failed.peers.set(peer.id, true);
+    const detail = `the peer at ${placeTextOf(peer)} cannot connect to this node, and no other has connected since: check the firewalls between them`;
+    reports.raise({
+      name: 'undiallable',
+      key: 'by a peer',
+      warning: new DisgoverError('DIAL_FAILED', detail),
+      fields: { address: placeTextOf(self.contact), peer: peer.id },
+      afterMs: BLOCKED_MS,
+      lasts: () =>
+        this.#failedDiallers === failed && !this.isUndiallable && routing.get(peer.id) !== undefined,
+      isLoud: true,
+    });
+    this.#becomeUndiallableIfMostFail();
   }
 
   /** Unless a peer dials us soon, asks our nearest neighbour, whose response says whether it has tried in vain. */
