@@ -42,7 +42,7 @@ describe('an agent that reloads', () => {
     expect(await first.node.ping(second.node.contact)).to.include({ id: second.id });
   });
 
-  for (const field of ['cert', 'key', 'ca'])
+  for (const field of ['cert', 'key', 'ca'] as const)
     it(`refuses a ${field} that is cut off, although it starts with one, and warns`, async () => {
       const whole = { ...serverTls, ca: pem('ca.crt') };
       const tls = { ...whole, [field]: whole[field] + pem('other-ca.crt').slice(0, 300) };
@@ -55,8 +55,8 @@ describe('an agent that reloads', () => {
         );
       });
       expect(warnings.map(({ message }) => message).join()).to.include(`tls.${field}`);
-      const reload = (ofNode, ofHttp) => () =>
-        agents[0].reload({ node: { transport: tcp({ tls: ofNode }) }, http: { ...http, tls: ofHttp } });
+      const reload = (ofNode: typeof whole, ofHttp: typeof whole) => () =>
+        agents[0]?.reload({ node: { transport: tcp({ tls: ofNode }) }, http: { ...http, tls: ofHttp } });
       expectThrowsCode(reload(tls, whole), 'ERR_TLS_KEY_MISMATCH');
       expectThrowsCode(reload(whole, tls), 'ERR_TLS_KEY_MISMATCH');
       await reload(whole, whole)();

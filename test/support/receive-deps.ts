@@ -65,6 +65,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
       onFindNode: nothing,
       delayReplyToJoiner: nothing,
     },
+    merger: { onFindNode: nothing },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
     contacts: { held: { hostCountOf: () => 1, isDeclined } },

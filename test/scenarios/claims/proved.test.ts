@@ -7,6 +7,7 @@ import { withFloatingAddress } from '../../histories/proved/floating-address.js'
 import { expectCode } from '../../support/expect-code.js';
 import { areLost, byDistance, claimAll, claimAt, hostRange, namesOf } from '../../support/owners.js';
 import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
+import { sizeOf } from '../../support/size-of.js';
 
 type Owner = Pick<ClaimResult, 'stillOwns'>;
 type Scenario = (group: SimulatedGroup) => Promise<void>;
@@ -73,7 +74,7 @@ function rolesIn(group: SimulatedGroup): { holders: [string, string, string]; fa
   return { holders: hosts.slice(0, 3) as [string, string, string], farthest: hosts[6] as string };
 }
 
-/** A claimant crashes while it waits for young nodes. They have no copy of the name, and pledge it for LONG_LEASE_MS. */
+/** A claimant crashes just after the nodes have voted. They have no copy of the name, and pledge it for LONG_LEASE_MS. */
 function afterAbandonedClaim(scenario: Scenario): Promise<void> {
   return inColdGroup(
     3,
@@ -81,7 +82,8 @@ function afterAbandonedClaim(scenario: Scenario): Promise<void> {
       await group.start('crashed', ['node-0'], { listen: false });
       await group.runtime.sleep(LONG_LEASE_MS - 2_000);
       const claim = claimAt(group, 'crashed');
-      await group.runtime.sleep(500);
+      const hasVoted = (host: string) => sizeOf(group.get(host), 'reservations') > 0;
+      for (let ms = 0; ms < 500 && !hostRange(0, 3).every(hasVoted); ms++) await group.runtime.sleep(1);
       group.kill('crashed');
       await expectCode(claim, 'ERR_CLOSED');
       await scenario(group);

@@ -13,13 +13,13 @@ describe('two groups that have formed separately', () => {
     it(`merge within two minutes when a node of the ${sizes[1]} gets a seed among the ${sizes[0]} (seed ${seed}) @slow`, () =>
       new SimulatedGroup(seed).run(async (group) => {
         const sides = [hostRange(0, sizes[0]), hostRange(sizes[0], sizes[0] + sizes[1])];
-        for (const [first, ...others] of sides) {
+        for (const [first = '', ...others] of sides) {
           await group.start(first);
           for (const host of others) await group.start(host, [first]);
           for (const host of others.slice(0, 3)) await group.get(host).register({ name: `name of ${host}` });
         }
         await group.runtime.sleep(20_000);
-        group.get(sides[1].at(-1)).setSeeds(sides.map(([first]) => group.get(first).contact));
+        group.all.at(-1)?.setSeeds(sides.map(([first = '']) => group.get(first).contact));
         await group.runtime.sleep(120_000);
         const names = sides
           .flatMap((hosts) => hosts.slice(1, 4))

@@ -140,16 +140,14 @@ describe('a set without leases, when all its holders crash', () => {
     new SimulatedGroup(1, gSet({ path: 'workers' })).run(async (group) => {
       const seeds = ['node-0', 'node-1', 'node-2'];
       await group.startMany(3);
-      const hosts: Disgover[] = [];
-      for (const i of [0, 1, 2]) {
-        hosts.push(await group.start(`host-${i}`, seeds, { listen: false }));
-        await hosts[i].register(partOf(i, 1));
-      }
-      const watched = sizesWatchedAt(hosts[0]);
+      for (const i of [0, 1, 2])
+        await (await group.start(`host-${i}`, seeds, { listen: false })).register(partOf(i, 1));
+      const host = group.get('host-0');
+      const watched = sizesWatchedAt(host);
       await group.runtime.sleep(2_000);
       for (const seed of seeds) group.kill(seed);
       await group.runtime.sleep(5_000);
-      expect(namesIn(await hosts[0].find(POOL, { fresh: true }))).to.have.length(3);
+      expect(namesIn(await host.find(POOL, { fresh: true }))).to.have.length(3);
       for (const seed of seeds) await group.start(seed, seeds);
       await group.runtime.sleep(60_000);
       expect([...new Set(watched)]).to.deep.equal([3]);

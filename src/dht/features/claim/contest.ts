@@ -49,7 +49,6 @@ export interface ContestDeps
   };
   readonly registrar: { isClaimedByTwin(id: ContactId): Promise<boolean> };
   readonly claims: {
-    readonly size: number;
     readonly findsOfFailedHosts: LazyMap<ContactId, Promise<undefined>>;
   };
 }

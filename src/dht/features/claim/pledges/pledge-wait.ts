@@ -18,7 +18,6 @@ import type { Pledge } from './pledge.js';
 
 export interface PledgeWaitDeps extends SplitBackoffDeps {
   readonly roundTrip: SplitBackoffDeps['roundTrip'] & { fewMs(count: number): number };
-  readonly claims: { readonly size: number };
   readonly books: { readonly isNewProcess: boolean } | undefined;
 }
 
@@ -26,8 +25,8 @@ export interface PledgeWaitDeps extends SplitBackoffDeps {
 const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
 /** Claimants spread their ballots over this many round trips, since they all learn the same time. */
 const SPREAD_ROUND_TRIPS = 8;
-const SPREAD_MS_PER_CLAIM = 5;
-const MAX_SPREAD_MS = 1_000;
+/** When the nodes come of age, each claim waits for a random part of this, so that the names go to different hosts. */
+const COLD_SPREAD_MS = 400;
 /** The head start of the other standbys, in pauses. They may have to find the owner again, and to break a tie. */
 const HEAD_START_PAUSES = 3;
 
@@ -97,9 +96,8 @@ export class PledgeWait {
     // Another claimant may reach more nodes.
     if (refusalMs === 0 || refusalMs === Infinity) return PLEDGES_WAIT_MS;
     const { youthMs } = pledge.book;
-    return youthMs > 0
-      ? Math.min(youthMs + this.#spreadMs(), times.reservedMs)
-      : this.#pauseAfterRefusal(refusalMs);
+    if (youthMs === 0) return this.#pauseAfterRefusal(refusalMs);
+    return Math.min(youthMs + COLD_SPREAD_MS * randomFraction(this.#deps.options.runtime), times.reservedMs);
   }
 
   /** Waits for the responses of a quorum, and for a moment longer if the others could change the outcome. */
@@ -123,17 +121,9 @@ export class PledgeWait {
 
   /** In how long to ask, if the refusals end after this time. */
   #turnAfter(refusalMs: number): number {
-    return refusalMs + this.#spreadMs() + this.#headStartMs;
-  }
-
-  /** Each claim draws its own, so that the names go to different hosts. A busy host needs longer for its share. */
-  #spreadMs(): number {
-    const { options, roundTrip, claims } = this.#deps;
-    const ms = Math.max(
-      roundTrip.fewMs(SPREAD_ROUND_TRIPS),
-      Math.min(SPREAD_MS_PER_CLAIM * claims.size, MAX_SPREAD_MS),
-    );
-    return ms * randomFraction(options.runtime);
+    const { options, roundTrip } = this.#deps;
+    const spreadMs = roundTrip.fewMs(SPREAD_ROUND_TRIPS) * randomFraction(options.runtime);
+    return refusalMs + spreadMs + this.#headStartMs;
   }
 
   get #headStartLeftMs(): number {
