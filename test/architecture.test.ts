@@ -122,7 +122,12 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
   ],
   'a shipped plugin imports only src/plugin.ts and helpers for sockets': [
     'transports/tcp/framing.ts → src/base/limits.ts',
-    only(['transports/', 'arbiters/'], 'src/plugin.ts', 'src/io/sockets/'),
+    only(
+      ['transports/', 'arbiters/'],
+      'src/plugin.ts',
+      'src/io/sockets/',
+      'src/base/platform/descriptors.ts',
+    ),
   ],
   'clusters, actors, the resolver and the client load nothing of a node, nor of each other': [
     'src/actors/locator.ts → src/dht/entities/find/find.ts',

@@ -6,11 +6,16 @@ import {
   type SecureContextOptions,
   type TlsOptions as ServerOptions,
 } from 'node:tls';
-import type { DisgoverError } from '../../src/base/errors.js';
-import { warnOnce } from '../../src/base/process-warnings.js';
-import { hasIncompleteBlock } from '../../src/io/files/pem.js';
+import { warnOfCutOffPem } from '../../src/io/sockets/cut-off-pem.js';
 import { withTrustAnchors } from '../../src/io/sockets/trust-anchors.js';
-import { type CertificateEnd, checkHost, isLiteral, limits, typeName } from '../../src/plugin.js';
+import {
+  type CertificateEnd,
+  checkHost,
+  type DisgoverError,
+  isLiteral,
+  limits,
+  typeName,
+} from '../../src/plugin.js';
 import { endsOf } from './certificate-ends.js';
 import { checkPairs, checkValidity, mismatch, pems, readCertificates, readKey } from './certificates.js';
 import { checkBoolean, checkFields, refuseOption } from './option-checks.js';
@@ -56,8 +61,9 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
     tls.ca === undefined
       ? undefined
       : pems('tls.ca', tls.ca).flatMap((pem) => readCertificates('tls.ca', pem));
-  const damage = damageOf(option, tls);
-  if (damage !== undefined) warnOnce(damage);
+  const damage = warnOfCutOffPem(tls, (field) =>
+    mismatch(`${option}.${field}`, 'it has an incomplete PEM block, so its file may be cut off'),
+  );
   return {
     damage,
     server: { ...context, requestCert, rejectUnauthorized: true, handshakeTimeout: limits.handshakeMs },
@@ -74,15 +80,6 @@ let defaultTls: CheckedTls | undefined;
 export function systemTrust(): CheckedTls {
   defaultTls ??= checkTls('transport', {}, { listens: false });
   return defaultTls;
-}
-
-function damageOf(option: string, tls: TlsOptions): DisgoverError | undefined {
-  const field = (['cert', 'key', 'ca'] as const).find((name) =>
-    [tls[name] ?? []].flat().some(hasIncompleteBlock),
-  );
-  return (
-    field && mismatch(`${option}.${field}`, 'it has an incomplete PEM block, so its file may be cut off')
-  );
 }
 
 function checkIdentity(
