@@ -136,6 +136,9 @@ async function replace(scene: AgentScene, choose: Choose, backup: ControlPlane['
     }
     controlStore.restore(backup?.content);
     decisions.restore(backup?.verdicts ?? new Map());
+    // A controller that was already off may lead first. Its epoch lacks the members that it has never heard of.
+    const isAway = (one: Machine) => planeOf(scene).isController(one) && !one.isUp && !off.includes(one);
+    if (scene.world.machines.some(isAway)) decisions.staying.clear();
   });
 }
 
