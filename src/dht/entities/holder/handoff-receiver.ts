@@ -102,6 +102,8 @@ export class HandoffReceiver {
   // For each id, the hosts that have yet to confirm a copy of it: one entry per unconfirmed copy.
   readonly #hostsByContactId = new LazyMap<ContactId, readonly Host[]>();
   readonly #queueSkipLimit = new RateLimit(QUEUE_SKIP_BURST, limits.verificationsPerSecond);
+  // `onHostAbsent` may start a find, which asks the host again. If finds reported a copy again, that would never end.
+  readonly #reportedAbsent = new WeakSet<HostCopy>();
   #queuedBytes = 0;
   #hostsBeingAsked = 0;
   #gatherAlarm: Alarm | undefined;
@@ -148,7 +150,7 @@ export class HandoffReceiver {
   #askAheadOfQueue(host: Host, id: ContactId, waitMs: number): Promise<unknown> | undefined {
     if (!this.#tryToSkipQueue(host)) return undefined;
     const copy = host.unconfirmedCopies.get(id) as HostCopy;
-    const storedOrDropped = this.#confirmCopy(host, copy);
+    const storedOrDropped = this.#confirmCopy(host, copy, this.#reportedAbsent.has(copy));
     // Do not wait for a host that has long been silent. If it does confirm, the copy is stored for the next find.
     if (this.#isSilentTooLong(host)) return undefined;
     // `storedOrDropped` has no time limit, so wait for it only if the host answers within `waitMs`.
@@ -355,14 +357,17 @@ export class HandoffReceiver {
 
   /**
    * Asks the host about one copy, then stores or drops the copy. If the host has not responded but may still be
-   * running, keeps the copy waiting and resolves to false.
+   * running, keeps the copy waiting and resolves to false. `isQuiet`: an absent host is not reported.
    */
-  async #confirmCopy(host: Host, copy: HostCopy): Promise<boolean> {
+  async #confirmCopy(host: Host, copy: HostCopy, isQuiet = false): Promise<boolean> {
     const { id } = copy.contact;
     const askedAt = this.#deps.now();
     const confirmation = await this.#deps.askHost(copy);
     const isAbsent = confirmation.type === 'silent' && !this.#isClosed;
-    if (isAbsent && host.unconfirmedCopies.get(id) === copy) this.#deps.onHostAbsent?.(copy);
+    if (isAbsent && !isQuiet && host.unconfirmedCopies.get(id) === copy) {
+      this.#reportedAbsent.add(copy);
+      this.#deps.onHostAbsent?.(copy);
+    }
     if (mayAnswerLater(confirmation, copy)) {
       host.silentSince ??= askedAt;
       return false;
