@@ -175,6 +175,9 @@ export class Engine extends WithOptions {
   relayService: ServingParts['relayService'] | undefined;
   watchers: ServingParts['watchers'] | undefined;
   ledger: ServingParts['ledger'];
+  joiners: ServingParts['joiners'] | undefined;
+  portChecks: ServingParts['portChecks'] | undefined;
+  reachability: ServingParts['reachability'] | undefined;
   merger: ServingParts['merger'] | undefined;
   replicaHooks: ServingParts['replicaHooks'] | undefined;
   relayHooks: ServingParts['relayHooks'] | undefined;

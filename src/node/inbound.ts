@@ -12,6 +12,7 @@ import type { GroupTerms } from '../dht/features/claim/pledges/terms.js';
 import type { RelayService } from '../dht/features/relay-service/relay-service.js';
 import type { Watches } from '../dht/features/watch/watches.js';
 import type { Peers } from '../dht/kademlia/join/peers.js';
+import type { Reachability } from '../dht/kademlia/join/reachability.js';
 import type { SelfLookup } from '../dht/kademlia/join/self-lookup.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import type { OwnNode } from '../dht/own-node.js';
@@ -39,7 +40,7 @@ export type InboundDeps = ReceiveDeps & {
   readonly pool: Pick<SessionPool, 'idle'>;
   readonly peers: Peers;
   readonly selfLookup: SelfLookup;
-  readonly bootstrap: { readonly reachability: { onDialled(): void } };
+  readonly reachability: Reachability | undefined;
   readonly groupSize: GroupSize;
   readonly relayService: RelayService | undefined;
   readonly registrar: Registrar;
@@ -109,12 +110,12 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
 /** Learns what the peer says of the group, and warns if its options differ. Peers that cannot be dialled hold nothing, and may. */
 function onAdmitted(
   hello: Hello,
-  { options, reports, groupSize, groupTerms, bootstrap, selfLookup, pool }: InboundDeps,
+  { options, reports, groupSize, groupTerms, reachability, selfLookup, pool }: InboundDeps,
 ): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
   // Only a peer that has dialled our contact expects our id. A seed's address may differ from the advertised one.
   if (hello.expectedId !== undefined) {
-    bootstrap.reachability.onDialled();
+    reachability?.onDialled();
     pool.idle.onDialled();
   }
   if (peer.contact.transport === undefined) return;

@@ -1,4 +1,4 @@
-// The parts that only a listening node has: it holds replicas, votes, serves watchers and relays for others. A web
+// The parts that only a listening node has: it lets others join, holds replicas, votes, serves watchers and relays for others. A web
 // page seldom listens, so it loads this file only if it does (`serving.browser.ts`).
 
 import { Handoff, type HandoffDeps } from '../dht/entities/holder/handoff.js';
@@ -13,7 +13,10 @@ import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/features/claim/tak
 import { RelayService, type RelayServiceDeps } from '../dht/features/relay-service/relay-service.js';
 import { Watchers, type WatchersDeps } from '../dht/features/watch/watchers.js';
 import type { ReplicaHooks } from '../dht/kademlia/hooks.js';
+import { Joiners, type JoinersDeps } from '../dht/kademlia/join/joiners.js';
 import { Merger, type MergerDeps } from '../dht/kademlia/join/merger.js';
+import { PortChecks, type PortChecksDeps } from '../dht/kademlia/join/port-checks.js';
+import { Reachability, type ReachabilityDeps } from '../dht/kademlia/join/reachability.js';
 import { answerFindNode, type FindNodeDeps } from '../dht/requests/find-node.js';
 import type { ReceiveDeps } from '../net/rpc/receive.js';
 
@@ -29,11 +32,17 @@ export interface ServingParts {
   replicaHooks: ReplicaHooks;
   voterHooks: VoterHooks;
   relayHooks: RelayHooks;
+  joiners: Joiners;
+  portChecks: PortChecks;
+  reachability: Reachability;
   merger: Merger;
   answerFindNode: ReceiveDeps['answerFindNode'];
 }
 
 type AllDeps = HolderDeps &
+  JoinersDeps &
+  PortChecksDeps &
+  ReachabilityDeps &
   MergerDeps &
   TakeoverVotesDeps &
   ReservationsDeps &
@@ -46,6 +55,9 @@ type AllDeps = HolderDeps &
 /** Adds the parts to the engine. They read each other from it, so a constructor may use only earlier ones. */
 export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
   const engine = client as typeof client & ServingParts;
+  engine.joiners = new Joiners(engine);
+  engine.portChecks = new PortChecks(engine);
+  engine.reachability = new Reachability(engine);
   engine.merger = new Merger(engine);
   engine.takeoverVotes = new TakeoverVotes(engine);
   engine.reservations = new Reservations(engine);

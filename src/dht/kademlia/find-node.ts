@@ -6,13 +6,13 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { FindNode } from '../../base/wire/messages.js';
 import { reachOf } from '../../base/wire/reach.js';
 import type { Session } from '../../net/session/session.js';
-import type { Peers } from './join/peers.js';
+import type { Joiners } from './join/joiners.js';
 import type { Routing } from './routing/routing.js';
 
 export interface ClosestNodesDeps {
   readonly options: { readonly k: number; readonly replicas: number };
   readonly routing: Pick<Routing, 'closest' | 'isAmongClosest' | 'isTooFarToHold'>;
-  readonly peers: Pick<Peers, 'latestProcessOf'>;
+  readonly joiners: Pick<Joiners, 'latestProcessOf'>;
 }
 
 /**
@@ -22,7 +22,7 @@ export interface ClosestNodesDeps {
 export function closestNodesFor(
   { target, exactWillDo, known, isJoining }: FindNode,
   session: Session,
-  { options, routing, peers }: ClosestNodesDeps,
+  { options, routing, joiners }: ClosestNodesDeps,
   hasTarget: boolean,
 ): readonly EncodedContact[] {
   const key = 'id' in target ? keyOf(target.id) : target.key;
@@ -38,5 +38,5 @@ export function closestNodesFor(
   // Unless we are among the k closest, always name nodes so that the lookup continues.
   if (exactWillDo && hasTarget && !routing.isTooFarToHold(key, reach)) return [];
   const closest = routing.closest(key, options.k + 1, reach).filter(isOther);
-  return isJoining ? closest.map((node) => peers.latestProcessOf(node)) : closest;
+  return isJoining ? closest.map((node) => joiners.latestProcessOf(node)) : closest;
 }

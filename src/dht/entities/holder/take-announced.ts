@@ -16,10 +16,8 @@ export interface TakeDeps {
     handleAnnounce(contact: EncodedContact, session: Session, request: FindNode): Taken;
     handleWithdrawal(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined;
   };
-  readonly peers: {
-    onFindNode(session: Session): void;
-    delayReplyToJoiner(request: FindNode, session: Session): Turn;
-  };
+  readonly peers: { onFindNode(session: Session): void };
+  readonly joiners: { delayReply(request: FindNode, session: Session): Turn };
   readonly tickBudget: { next(): Turn };
 }
 
@@ -28,9 +26,9 @@ export type Taken = readonly EncodedContact[] | Refusal;
 
 /** Stores the request's contacts. While the work waits, the session is paused (backpressure). */
 export function takeAnnounced(request: FindNode, session: Session, deps: TakeDeps): Taken | Promise<Taken> {
-  const { holder, peers, tickBudget } = deps;
+  const { holder, peers, joiners, tickBudget } = deps;
   peers.onFindNode(session);
-  const ready = holder.awaitDialBack(request, session) ?? peers.delayReplyToJoiner(request, session);
+  const ready = holder.awaitDialBack(request, session) ?? joiners.delayReply(request, session);
   if (request.withdrawn.length + request.announced.length === 0) return ready?.then(() => []) ?? [];
   const others: EncodedContact[] = [];
   const batches = takeInBatches(request, session, holder, others);

@@ -8,6 +8,7 @@ import { joinBytes, utf8 } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { warnOfUnknownOptions } from '../../../base/process-warnings.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
+import type { Alarm } from '../../../base/runtime/alarms.js';
 import { shuffled } from '../../../base/runtime/random.js';
 import { wallClock } from '../../../base/runtime/wall-clock.js';
 import type { SeedCensus } from '../../../base/seed-census.js';
@@ -22,7 +23,7 @@ import { explain } from './explain.js';
 import { Join, type JoinDeps } from './join.js';
 import { JoinReports } from './join-reports.js';
 import { ENOUGH_NODES, type Peers } from './peers.js';
-import { Reachability } from './reachability.js';
+import type { Reachability } from './reachability.js';
 import type { SeedOrigin } from './seed-list.js';
 import type { SelfLookup } from './self-lookup.js';
 import { Sources } from './sources.js';
@@ -31,8 +32,11 @@ export interface BootstrapDeps
   extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> {
   readonly selfLookup: SelfLookup;
   readonly peers: Peers;
+  /** Absent at a client-only node. */
+  readonly reachability: Reachability | undefined;
 }
 
+const CONNECTION_CHECK_MS = 5_000;
 /** The origin of the seeds that the application passes as an option. */
 const SEEDS_OPTION_ORIGIN: SeedOrigin = { name: 'option seeds' };
 /**
@@ -42,19 +46,18 @@ const SEEDS_OPTION_ORIGIN: SeedOrigin = { name: 'option seeds' };
 const SEAL_PREFIX = utf8('disgover seeds\0');
 
 export class Bootstrap implements BootstrapView {
-  readonly reachability: Reachability;
   readonly #deps: BootstrapDeps;
   readonly #join: Join;
   readonly #sources: Sources;
   readonly #reports: JoinReports;
   #isStarted = false;
+  #connectionAlarm: Alarm | undefined;
 
   constructor(deps: BootstrapDeps) {
     this.#deps = deps;
-    this.reachability = new Reachability(deps, () => this.#join.update());
     this.#sources = this.#createSources();
     this.#join = this.#createJoin();
-    this.#reports = new JoinReports(deps, this.#join, this.reachability);
+    this.#reports = new JoinReports(deps, this.#join);
   }
 
   get state(): JoinState {
@@ -150,7 +153,7 @@ export class Bootstrap implements BootstrapView {
   /** Called when a node enters the routing table. */
   onNodeAdded(node: EncodedContact): void {
     this.#deps.selfLookup.onNode(node);
-    this.reachability.onNodeAdded(node);
+    this.#deps.reachability?.onNodeAdded(node);
     this.#join.update();
   }
 
@@ -161,14 +164,29 @@ export class Bootstrap implements BootstrapView {
 
   /** Called when a peer says that it cannot dial us. The result of `start` does not depend on so early a report. */
   onUnreached(peer: EncodedContact): void {
-    if (this.wasJoined) this.reachability.onUnreached(peer);
+    if (this.wasJoined) this.#deps.reachability?.onUnreached(peer);
+  }
+
+  updateState(): void {
+    this.#join.update();
+  }
+
+  /** Checks that some peer responds, for as long as the event `state` has a listener. Other idle nodes stay quiet. */
+  watchConnection(): void {
+    const { alarms, reports, routing } = this.#deps;
+    this.#connectionAlarm ??= alarms.after(CONNECTION_CHECK_MS, () => {
+      this.#connectionAlarm = undefined;
+      if (!reports.events.hasListener('state')) return;
+      routing.checkConnection();
+      this.watchConnection();
+    });
   }
 
   explain(): BootstrapReport {
     const { runtime, expected } = this.#deps.options;
     const isInTable = this.#tableTest();
     const clockShiftMs = wallClock(runtime) - runtime.now();
-    const { isUndiallable } = this.reachability;
+    const isUndiallable = this.#deps.reachability?.isUndiallable === true;
     return explain({
       join: this.#join,
       isUndiallable,
@@ -210,7 +228,7 @@ export class Bootstrap implements BootstrapView {
       askSeed: (seed, request) => peers.askSeed(seed, request),
       resolveName: (address) => this.#resolveName(address),
       mayLeadElsewhere: (seed) => !this.#isOwnAddress(seed),
-      isUndiallable: () => this.reachability.isUndiallable,
+      isUndiallable: () => this.#deps.reachability?.isUndiallable === true,
       selfLookup,
       networkSize: () => routing.networkSize,
       hasNodes: () => routing.size > 0,
@@ -243,7 +261,7 @@ export class Bootstrap implements BootstrapView {
   #reportState(state: JoinState): void {
     const { reports, routing } = this.#deps;
     // In a smaller group, the polls of the seeds show whether we can be dialled.
-    if (state === 'joined' && routing.size >= ENOUGH_NODES) this.reachability.askNeighbourLater();
+    if (state === 'joined' && routing.size >= ENOUGH_NODES) this.#deps.reachability?.askNeighbourLater();
     this.#reports.onState(state);
     reports.state(state);
   }

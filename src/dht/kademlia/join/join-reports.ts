@@ -12,7 +12,9 @@ import type { Reachability } from './reachability.js';
 import { isListed, type KnownSeed } from './seed-list.js';
 import type { SourceWatch } from './source-watch.js';
 
-export type JoinReportsDeps = Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'>;
+export type JoinReportsDeps = Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> & {
+  readonly reachability: Reachability | undefined;
+};
 
 const DOWN_CODES: ReadonlySet<FaultCode> = new Set([
   'DIAL_FAILED',
@@ -29,13 +31,11 @@ const LAST_NODE_MS = 10_000;
 export class JoinReports {
   readonly #deps: JoinReportsDeps;
   readonly #join: Join;
-  readonly #reachability: Reachability;
   readonly #deadSeeds: DeadSeeds;
 
-  constructor(deps: JoinReportsDeps, join: Join, reachability: Reachability) {
+  constructor(deps: JoinReportsDeps, join: Join) {
     this.#deps = deps;
     this.#join = join;
-    this.#reachability = reachability;
     this.#deadSeeds = new DeadSeeds({
       options: deps.options,
       alarms: deps.alarms,
@@ -81,15 +81,15 @@ export class JoinReports {
   }
 
   onState(state: JoinState): void {
-    const { options, reports } = this.#deps;
+    const { options, reports, reachability } = this.#deps;
     const { wasJoined, seeds } = this.#join;
     this.#deadSeeds.review();
     const needsPeers = options.expected !== 1;
     const hasFailedSeed = seeds.askable.some(({ fault }) => fault !== undefined);
     if (state !== 'alone' && state !== 'isolated') return;
-    if (this.#reachability.isUndiallable) {
+    if (reachability?.isUndiallable) {
       const warning = new DisgoverError('DIAL_FAILED', UNDIALLABLE_HINT);
-      const lasts = () => this.#reachability.isUndiallable;
+      const lasts = () => reachability.isUndiallable;
       const fields = { address: placeTextOf(this.#deps.self.contact) };
       reports.raise({ name: 'undiallable', warning, fields, afterMs: SETTLE_MS, lasts, isLoud: true });
     } else if (!wasJoined && (state === 'isolated' || hasFailedSeed)) this.#onJoinFailed(hasFailedSeed);

@@ -5,20 +5,17 @@ import type { Fallback } from '../../../base/contracts/bootstrap-source.js';
 import type { TransportInfo } from '../../../base/contracts/transport.js';
 import { DisgoverError, Refusal } from '../../../base/errors.js';
 import { evidenceOf } from '../../../base/evidence.js';
-import { equalBytes } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { compareDistance } from '../../../base/id/distance.js';
 import type { Key } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
-import type { Alarm } from '../../../base/runtime/alarms.js';
-import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { FindNode, Nodes, Pong } from '../../../base/wire/messages.js';
+import type { Nodes, Pong } from '../../../base/wire/messages.js';
 import { isBridging } from '../../../base/wire/reach.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
 import { type DialPolicy, type DialTarget, wasNotDialled } from '../../../net/session/dial-policy.js';
-import { PORT_CHECK_MS } from '../../../net/session/idle-sessions.js';
 import type { RateLimiter } from '../../../net/session/rate-limiter.js';
 import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { Session } from '../../../net/session/session.js';
@@ -30,8 +27,9 @@ import type { ReplicaHooks } from '../hooks.js';
 import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
 import type { Routing } from '../routing/routing.js';
-import { ConcurrentJoins, type ConcurrentJoinsDeps } from './concurrent-joins.js';
 import type { SeedAnswer, SeedRequest } from './join.js';
+import type { Joiners } from './joiners.js';
+import type { PortChecks } from './port-checks.js';
 
 /** Leaves no active session. The next routine ping of the same node is about 15 minutes away. */
 const ONCE = Object.freeze({ once: true });
@@ -44,9 +42,6 @@ const DIAL_BACK_FACTOR = 1.5;
 
 /** While we know fewer nodes than this, we may be cut off from the rest, so we keep asking our seeds for more. */
 export const ENOUGH_NODES = 20;
-
-/** The address of a connected peer that the table lacks is checked about once a minute. */
-const FAILED_CHECK_MS = 120_000;
 
 /** The lookup of our own key has stalled if no response arrives for this long, and for twice its slowest request. */
 const STALLED_MS = 1_000;
@@ -69,10 +64,11 @@ interface SelfLookupProgress {
   nearest?: { readonly key: Key; readonly knowsUsAt: number };
 }
 
-export interface PeersDeps extends ConcurrentJoinsDeps {
+export interface PeersDeps {
+  readonly alarms: Alarms;
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
-  readonly bootstrap: ConcurrentJoinsDeps['bootstrap'] & { onUnreached(peer: EncodedContact): void };
+  readonly bootstrap: { onUnreached(peer: EncodedContact): void };
   readonly dialPolicy: DialPolicy;
   readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
@@ -82,25 +78,19 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
   readonly replicaHooks: ReplicaHooks | undefined;
+  /** These two are absent at a client-only node. */
+  readonly joiners: Joiners | undefined;
+  readonly portChecks: PortChecks | undefined;
   readonly selfLookup: { readonly listedBySeeds: readonly EncodedContact[] };
 }
-
-/** The proof of a connected peer's address is renewed this long before it expires. */
-const RENEWAL_MS = 5 * 60_000;
 
 export class Peers {
   /** Whether any peer has ever responded to us. */
   hasResponse = false;
   readonly #deps: PeersDeps;
-  readonly #concurrentJoins: ConcurrentJoins;
-  // The sessions over which a peer has said that it is joining: at most `maxSessions`.
-  readonly #joiners = new LazyMap<Session, ContactId>();
-  #portsCheckedAt: number;
 
   constructor(deps: PeersDeps) {
     this.#deps = deps;
-    this.#portsCheckedAt = deps.options.runtime.now();
-    this.#concurrentJoins = new ConcurrentJoins(deps);
   }
 
   /**
@@ -109,7 +99,7 @@ export class Peers {
    */
   onSession(session: Session): void {
     if (!session.isDialled) this.#offerToTable(session);
-    this.#concurrentJoins.onJoinerDone(session);
+    this.#deps.joiners?.onHandshakeEnded(session);
   }
 
   /**
@@ -121,54 +111,9 @@ export class Peers {
     if (isUnused) this.#offerAfterAnswer(session);
   }
 
-  /**
-   * Remembers the peer if it says that it is joining. Returns a promise if our reply must wait until it can list
-   * the peers that began to join earlier, or `undefined` if we may reply at once.
-   */
-  delayReplyToJoiner(request: FindNode, session: Session): Promise<void> | undefined {
-    const { routing, options } = this.#deps;
-    if (request.isJoining && !session.endedBy)
-      this.#joiners.set(session, (session.peer as EncodedContact).id);
-    const hasNodesForFullReply = routing.size >= options.k;
-    return hasNodesForFullReply ? undefined : this.#concurrentJoins.awaitEarlierJoiners(request, session);
-  }
-
-  /** Whether the peer is looking up its own key, and we have failed to reach it at its address. */
-  isUnreachedJoiner({ target }: FindNode, session: Session): boolean {
-    const { routing, options } = this.#deps;
-    const peer = session.peer as EncodedContact;
-    if (!('key' in target) || !equalBytes(target.key, peer.key) || wasReachedAtOwnAddress(session))
-      return false;
-    return routing.couldAdd(peer) && routing.isLostSince(peer, options.runtime.now() - FAILED_CHECK_MS);
-  }
-
-  /** Whether the node has recently told us that it is joining. */
-  isJoiner({ id }: EncodedContact): boolean {
-    return [...this.#joiners.values()].includes(id);
-  }
-
-  /**
-   * Several processes may share the id of `node`. Returns the contact of the one that joined last and is verified,
-   * or `node` itself if there is none.
-   *
-   * A deploy may start new processes with the old ids. Listing the new processes in our replies lets them meet
-   * each other before the old ones close.
-   */
-  latestProcessOf(node: EncodedContact): EncodedContact {
-    let latest = node;
-    for (const [session, id] of this.#joiners)
-      if (id === node.id && this.#hasVerifiedKeyAndAddress(session)) latest = session.peer as EncodedContact;
-    return haveSameAddresses(latest, node) ? node : latest;
-  }
-
-  #hasVerifiedKeyAndAddress({ peer, hasProvedKey }: Session): boolean {
-    if (!hasProvedKey || peer === undefined) return false;
-    return peer.addresses.some((address) => this.#deps.routing.hasAnsweredAt(address, peer));
-  }
-
   /** A kept session replaces the dials that would verify the peer's address again. */
   onSessionIdle(session: Session): void {
-    this.#joiners.delete(session);
+    this.#deps.joiners?.forget(session);
     const peer = session.peer as EncodedContact;
     const attested = session.isAddressProved ? peer.addresses : [];
     for (const address of session.isDialled ? session.reachedAt : attested)
@@ -180,8 +125,8 @@ export class Peers {
    * process with the peer's id.
    */
   onSessionClosed(session: Session): void {
-    this.#joiners.delete(session);
-    this.#concurrentJoins.onJoinerDone(session);
+    this.#deps.joiners?.forget(session);
+    this.#deps.joiners?.onHandshakeEnded(session);
     const { isProved, endedBy } = session;
     const peer = session.peer as EncodedContact;
     // LINK_LOST means that no CLOSE message came: the peer was killed, or the network has failed.
@@ -194,8 +139,7 @@ export class Peers {
 
   onTick(): void {
     this.offerConnectedPeers();
-    this.#checkPortsIfDue();
-    this.#renewExpiringAddresses();
+    this.#deps.portChecks?.onTick();
   }
 
   /**
@@ -209,38 +153,6 @@ export class Peers {
       const mayBeListed = !session.isDialled && !session.isGuest && peer.addresses.length > 0;
       if (mayBeListed && routing.couldAdd(peer) && !routing.hasJustFailed(peer)) this.#offerToTable(session);
     }
-  }
-
-  /**
-   * A session that stays in use, such as one with a seed, never renews its peer's address by becoming idle. Nor would it
-   * end if the peer's port closed. So we ping that address before its proof expires, and no register has to wait for that.
-   */
-  #renewExpiringAddresses(): void {
-    const { pool, routing, self } = this.#deps;
-    if (self.isClientOnly) return;
-    let pings = 0;
-    for (const session of pool.active()) {
-      const peer = session.peer as EncodedContact;
-      for (const address of peer.addresses) {
-        const isExpiring =
-          routing.hasAnsweredAt(address, peer) && !routing.hasAnsweredAt(address, peer, RENEWAL_MS);
-        if (isExpiring && pings++ < limits.claimsAtOnce)
-          this.pingAt(address, peer).then(
-            () => routing.renewAddress(address, peer),
-            () => {},
-          );
-      }
-    }
-  }
-
-  /** Shows our nearest neighbours that their ports are open; see `PORT_CHECK_MS`. */
-  #checkPortsIfDue(): void {
-    const { options, self, routing, client } = this.#deps;
-    const now = options.runtime.now();
-    if (self.isClientOnly || options.sessionIdleMs === limits.idleMs) return;
-    if (now - this.#portsCheckedAt < PORT_CHECK_MS) return;
-    this.#portsCheckedAt = now;
-    for (const node of routing.nodesAloneInBucket()) client.visit(node).catch(() => {});
   }
 
   /** Records that a peer has answered us. If the routing table may lack the peer, tries to add it. */

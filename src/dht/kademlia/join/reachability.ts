@@ -1,4 +1,4 @@
-// Keeps the join state true in both directions: whether peers can dial this node, and whether it still reaches them.
+// Finds out whether peers can dial this node.
 //
 // A node with a wrong advertised address joins like any other, since it makes the connections. But it enters no routing
 // table, and no holder keeps its registrations. A peer that has failed to dial it back says so in its responses.
@@ -11,32 +11,30 @@
 import { DisgoverError } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
-import type { Alarm } from '../../../base/runtime/alarms.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { KademliaDeps } from '../deps.js';
 
-export type ReachabilityDeps = Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'>;
+export interface ReachabilityDeps
+  extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> {
+  readonly bootstrap: { updateState(): void };
+}
 
 /** By this time after the join, a neighbour's dial to us has succeeded or timed out. */
 const DIAL_BACK_MS = limits.handshakeMs + limits.requestFirstMs;
-const CONNECTION_CHECK_MS = 5_000;
 /** After a partition, peers still say that their last dial has failed. They try again within about a minute. */
 const BLOCKED_MS = 75_000;
 
 export class Reachability {
   readonly #deps: ReachabilityDeps;
-  readonly #onChange: () => void;
   #status: 'unknown' | 'dialled' | 'undiallable' = 'unknown';
-  #connectionAlarm: Alarm | undefined;
   #dialledAt = Number.NEGATIVE_INFINITY;
   /** The peers that have failed to dial this node since one last succeeded. */
   #failedDiallers: { readonly since: number; readonly peers: LatestMap<ContactId, true> } | undefined;
 
-  constructor(deps: ReachabilityDeps, onChange: () => void) {
+  constructor(deps: ReachabilityDeps) {
     this.#deps = deps;
-    this.#onChange = onChange;
   }
 
   get isUndiallable(): boolean {
@@ -49,12 +47,12 @@ export class Reachability {
     this.#status = 'dialled';
     this.#dialledAt = this.#deps.options.runtime.now();
     this.#failedDiallers = undefined;
-    if (wasUndiallable) this.#onChange();
+    if (wasUndiallable) this.#deps.bootstrap.updateState();
   }
 
   /** A peer has failed to connect to our address. */
   onUnreached(peer: EncodedContact): void {
-    if (this.isUndiallable || this.#deps.self.isClientOnly) return;
+    if (this.isUndiallable) return;
     if (this.#status === 'dialled') this.#onBlockedFor(peer);
     else this.#becomeUndiallable();
   }
@@ -71,7 +69,7 @@ export class Reachability {
 
   #becomeUndiallable(): void {
     this.#status = 'undiallable';
-    this.#onChange();
+    this.#deps.bootstrap.updateState();
   }
 
   #becomeUndiallableIfMostFail(): void {
@@ -108,21 +106,10 @@ export class Reachability {
   /** Unless a peer dials us soon, asks our nearest neighbour, whose response says whether it has tried in vain. */
   askNeighbourLater(): void {
     const { self, alarms, routing } = this.#deps;
-    if (this.#status !== 'unknown' || self.isClientOnly) return;
+    if (this.#status !== 'unknown') return;
     alarms.after(DIAL_BACK_MS, () => {
       if (this.#status === 'unknown')
         for (const node of routing.closest(self.contact.key, 1)) routing.checkLiveness(node);
-    });
-  }
-
-  /** Checks that some peer responds, for as long as the event `state` has a listener. Other idle nodes stay quiet. */
-  watchConnection(): void {
-    const { alarms, reports, routing } = this.#deps;
-    this.#connectionAlarm ??= alarms.after(CONNECTION_CHECK_MS, () => {
-      this.#connectionAlarm = undefined;
-      if (!reports.events.hasListener('state')) return;
-      routing.checkConnection();
-      this.watchConnection();
     });
   }
 }

@@ -9,6 +9,7 @@ import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Routing } from '../routing/routing.js';
+import type { Joiners } from './joiners.js';
 import type { Merger } from './merger.js';
 
 export interface SelfLookupDeps {
@@ -27,8 +28,8 @@ export interface SelfLookupDeps {
       isJoining: boolean,
       onStalled: () => void,
     ): Promise<number>;
-    isJoiner(node: EncodedContact): boolean;
   };
+  readonly joiners?: Pick<Joiners, 'has'> | undefined;
 }
 
 export interface SeedReplyContext {
@@ -133,10 +134,10 @@ export class SelfLookup {
    * last lookup, which should have found it. So we count it as a neighbour that the lookup has missed.
    */
   onNode(node: EncodedContact): void {
-    const { alarms, routing, peers } = this.#deps;
-    if (!this.#hasFinished || peers.isJoiner(node)) return;
+    const { alarms, routing, joiners } = this.#deps;
+    if (!this.#hasFinished || joiners?.has(node)) return;
     alarms.after(JOINER_GRACE_MS, () => {
-      if (!peers.isJoiner(node) && routing.isNeighbour(node)) this.#onMissedNeighbour(node);
+      if (!joiners?.has(node) && routing.isNeighbour(node)) this.#onMissedNeighbour(node);
     });
   }
 

@@ -49,7 +49,6 @@ class Joining {
         refill: () => undefined,
       },
       peers: {
-        isJoiner: () => false,
         lookUpSelf: async (named) => {
           this.selfLookups++;
           this.named.push(...named.map(({ id }) => id));
