@@ -78,6 +78,7 @@ describe('cluster.forget', () => {
     story(async ({ a, b, sleep, agreed }) => {
       await put(b, 'deleted', { data: 1 });
       await put(b, 'kept', { data: 2 });
+      await sleep(100);
       const { id } = b.node;
       await b.stop();
       await sleep(10_000);
