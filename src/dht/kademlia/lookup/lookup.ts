@@ -39,6 +39,8 @@ export interface LookupOptions {
   readonly maxRequests: number;
   /** The most candidates to keep. The furthest are dropped first. */
   readonly maxCandidates: number;
+  /** The closest nodes that we know by now. They replace start nodes that have failed. */
+  readonly knownNodes?: (() => readonly EncodedContact[]) | undefined;
   /** Set only on a node with several transports. "The k closest" then means k for each transport. */
   readonly transportsOf?: TransportsOf | undefined;
 }
@@ -84,6 +86,7 @@ export class Lookup {
   #asksOneHolderFirst: boolean;
   /** Whether a reply has contained the target. */
   #hasSeenTarget = false;
+  #hasReplacedFailed = false;
 
   constructor(target: Key, options: LookupOptions) {
     this.target = target;
@@ -138,11 +141,27 @@ export class Lookup {
 
   /** The next move when there is no node to ask, or the limit on requests is reached. */
   #endOrWait(now: number): LookupMove {
-    if (this.#isAbsenceConfirmed() || this.#haveClosestAnswered())
+    if (this.#isAbsenceConfirmed() || this.#haveClosestAnswered()) {
+      if (this.#replaceFailedNodes()) return this.next(now);
       return { type: 'end', reason: this.answers === 0 ? 'no-nodes' : 'closest' };
+    }
     if (this.#inFlight.size === 0) return { type: 'end', reason: 'requests' };
     const until = this.#nextLateAt();
     return until === undefined ? this.#waitOrGiveUp(now) : { type: 'wait', until };
+  }
+
+  /**
+   * Dead nodes take places among the start nodes and in the replies, and so can hide a living node that we know. Adds the
+   * known nodes once more, unless most nodes have failed: we may then be cut off from the rest too.
+   */
+  #replaceFailedNodes(): boolean {
+    const failures = this.#failedAddresses.size;
+    const { knownNodes } = this.#options;
+    if (knownNodes === undefined || this.#hasReplacedFailed || failures === 0 || failures >= this.answers)
+      return false;
+    this.#hasReplacedFailed = true;
+    this.addCandidates(knownNodes());
+    return true;
   }
 
   /** Marks overdue peers as late, and makes their next addresses candidates. */

@@ -97,6 +97,30 @@ describe('Lookup', () => {
     });
   });
 
+  context('when start nodes have failed', () => {
+    const knowing = (distance: number) => {
+      const knownNodes = () => manual.network.all(distance);
+      const manual: ManualLookup = new ManualLookup([2, 4, 6], {}, { alpha: 3, knownNodes });
+      return manual;
+    };
+
+    it('asks a known node that they have kept out of the closest', () => {
+      const manual = knowing(8);
+      manual.ask();
+      manual.answer(2, 6);
+      manual.fail(4);
+      expect(manual.ask()).to.deep.equal([8]);
+    });
+
+    it('asks no further node if most have failed', () => {
+      const manual = knowing(8);
+      manual.ask();
+      manual.answer(2);
+      manual.fail(4, 6);
+      expect(manual.move).to.deep.equal(ended('closest'));
+    });
+  });
+
   context('when a node has the target', () => {
     /** Of nodes 2, 4 and 6, which answer in turn, those that are holders. */
     const holdersAmong = (named: readonly number[], options: Partial<ManualOptions> = {}) => {
