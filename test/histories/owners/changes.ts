@@ -345,6 +345,9 @@ export const changes: Record<Change, Action> = {
     const last = choose(holders);
     const rival = choose(listeners.filter((one) => one !== actor.machine && !holders.includes(one)));
     const [delayMs, forMs] = [choose([0, 20, 1_000, 4_000]), choose([7_000, 16_000])];
+    // In a young group too, a peer may still be waiting for the check of its address.
+    const known = rival?.node.snapshot().nodes.map(({ id }) => id);
+    const knowsHolders = holders.every(({ node }) => known?.includes(node.id));
     scene.note(last, `is paused for ${forMs} ms, and the other holders of ${name} are killed`);
     const [end, resume] = [beginAbsence(scene, [last], 'pause'), scene.pause(last.address)];
     for (const holder of holders) if (holder !== last) kill(scene, holder);
@@ -352,7 +355,7 @@ export const changes: Record<Change, Action> = {
     await runtime.sleep(delayMs);
     scene.call(rival, async () => {
       const own = await claim(scene, rival, name, {});
-      if (own !== undefined && own.wonAt < Infinity && last.process.isPaused)
+      if (own !== undefined && own.wonAt < Infinity && last.process.isPaused && knowsHolders)
         scene.fail('a rival wins while the last holder is paused', rival, scene.describe(own));
     });
     await runtime.sleep(forMs - delayMs);
