@@ -15,9 +15,9 @@ import { type Action, writes } from './writes.js';
 
 /** The time after the last fault within which all members must agree. */
 const SETTLE_MS = 60_000;
-/** At the end of that time the members only probe and compare. An endless exchange would send more. */
+/** At the end of that time the members only probe, compare and read each set twice. An endless exchange would send more. */
 const QUIET_MS = 10_000;
-const MAX_QUIET_FRAMES = 1_000;
+const MAX_QUIET_FRAMES = 2_000;
 
 async function settle(scene: AgentScene): Promise<void> {
   const { world, model, control } = scene;
