@@ -33,7 +33,7 @@ const ROWS: Readonly<Record<Step, string>> = {
   join: 'join, cpu µs',
   memory: 'heap after the joins, KiB',
   table: 'routing table after the joins, entries',
-  upkeep: 'upkeep until the tables settle, cpu µs',
+  settling: 'join until the tables have settled, cpu µs',
   settledMemory: 'heap when settled and silent, KiB',
   settledResident: 'resident memory then, KiB',
   settledLinks: 'open connections then',
@@ -50,7 +50,7 @@ const ROWS: Readonly<Record<Step, string>> = {
 
 /** A silence comes before each group but the first. */
 const GROUPS: readonly (readonly Step[])[] = [
-  ['join', 'memory', 'table', 'upkeep'],
+  ['join', 'memory', 'table', 'settling'],
   ['settledMemory', 'settledResident', 'settledLinks', 'settledTable', 'register'],
   ['findCold'],
   ['findTrusting'],

@@ -60,6 +60,7 @@ let nodes: readonly PeerNode[];
 let usedBefore: Awaited<ReturnType<typeof used>>;
 /** The finds of entities, by node. */
 const finds = new Map<PeerNode, Find[]>();
+let joinCost = 0;
 let dials = 0;
 subscribe('net.server.socket', () => dials++);
 
@@ -68,16 +69,23 @@ const steps = {
     library = await load(command);
     for (const node of await startNetwork(library, REHEARSED, { counts: true }, false)) await node.close();
     usedBefore = await used();
-    return timed(command.nodes, async () => {
+    dials = 0;
+    const { value } = await timed(command.nodes, async () => {
       nodes = await startNetwork(library, command.nodes, { counts: true }, false);
     });
+    joinCost = value;
+    return { value, dials: dials / nodes.length };
   },
 
   memory: () => memory('heap', 0),
 
   table,
 
-  upkeep: () => timed(nodes.length, () => settled(nodes)),
+  /** Includes the joins. */
+  async settling({ nodes: count }: Command): Promise<Cost> {
+    const { value } = await timed(count, () => settled(nodes));
+    return { value: joinCost + value, dials: dials / count };
+  },
 
   settledMemory: () => memory('heap'),
 

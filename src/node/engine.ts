@@ -176,6 +176,7 @@ export class Engine extends WithOptions {
   watchers: ServingParts['watchers'] | undefined;
   ledger: ServingParts['ledger'];
   joiners: ServingParts['joiners'] | undefined;
+  ownPort: ServingParts['ownPort'] | undefined;
   portChecks: ServingParts['portChecks'] | undefined;
   reachability: ServingParts['reachability'] | undefined;
   merger: ServingParts['merger'] | undefined;

@@ -11,6 +11,7 @@ import type { GroupSize } from '../dht/features/claim/group-size.js';
 import type { GroupTerms } from '../dht/features/claim/pledges/terms.js';
 import type { RelayService } from '../dht/features/relay-service/relay-service.js';
 import type { Watches } from '../dht/features/watch/watches.js';
+import type { OwnPort } from '../dht/kademlia/join/own-port.js';
 import type { Peers } from '../dht/kademlia/join/peers.js';
 import type { Reachability } from '../dht/kademlia/join/reachability.js';
 import type { SelfLookup } from '../dht/kademlia/join/self-lookup.js';
@@ -40,6 +41,7 @@ export type InboundDeps = ReceiveDeps & {
   readonly pool: Pick<SessionPool, 'idle'>;
   readonly peers: Peers;
   readonly selfLookup: SelfLookup;
+  readonly ownPort: OwnPort | undefined;
   readonly reachability: Reachability | undefined;
   readonly groupSize: GroupSize;
   readonly relayService: RelayService | undefined;
@@ -77,6 +79,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
       maxLeaseMs: options.maxLeaseMs,
       sendsOwnShare: true,
       isForming: () => deps.groupSize.isForming,
+      port: () => deps.ownPort?.report,
       greeting: (isForTwin) => extensions.greeting(isForTwin),
       onAdmitted: (hello) => onAdmitted(hello, deps),
       onSignature: (what) => reports.count(what === 'made' ? 'signatureMade' : 'signatureChecked'),
@@ -110,12 +113,13 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
 /** Learns what the peer says of the group, and warns if its options differ. Peers that cannot be dialled hold nothing, and may. */
 function onAdmitted(
   hello: Hello,
-  { options, reports, groupSize, groupTerms, reachability, selfLookup, pool }: InboundDeps,
+  { options, reports, groupSize, groupTerms, reachability, ownPort, selfLookup, pool }: InboundDeps,
 ): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
   // Only a peer that has dialled our contact expects our id. A seed's address may differ from the advertised one.
   if (hello.expectedId !== undefined) {
     reachability?.onDialled();
+    ownPort?.onDialledBy(peer);
     pool.idle.onDialled();
   }
   if (peer.contact.transport === undefined) return;

@@ -15,6 +15,7 @@ import { Watchers, type WatchersDeps } from '../dht/features/watch/watchers.js';
 import type { ReplicaHooks } from '../dht/kademlia/hooks.js';
 import { Joiners, type JoinersDeps } from '../dht/kademlia/join/joiners.js';
 import { Merger, type MergerDeps } from '../dht/kademlia/join/merger.js';
+import { OwnPort, type OwnPortDeps } from '../dht/kademlia/join/own-port.js';
 import { PortChecks, type PortChecksDeps } from '../dht/kademlia/join/port-checks.js';
 import { Reachability, type ReachabilityDeps } from '../dht/kademlia/join/reachability.js';
 import { answerFindNode, type FindNodeDeps } from '../dht/requests/find-node.js';
@@ -33,6 +34,7 @@ export interface ServingParts {
   voterHooks: VoterHooks;
   relayHooks: RelayHooks;
   joiners: Joiners;
+  ownPort: OwnPort;
   portChecks: PortChecks;
   reachability: Reachability;
   merger: Merger;
@@ -41,6 +43,7 @@ export interface ServingParts {
 
 type AllDeps = HolderDeps &
   JoinersDeps &
+  OwnPortDeps &
   PortChecksDeps &
   ReachabilityDeps &
   MergerDeps &
@@ -56,6 +59,7 @@ type AllDeps = HolderDeps &
 export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
   const engine = client as typeof client & ServingParts;
   engine.joiners = new Joiners(engine);
+  engine.ownPort = new OwnPort(engine);
   engine.portChecks = new PortChecks(engine);
   engine.reachability = new Reachability(engine);
   engine.merger = new Merger(engine);

@@ -12,13 +12,13 @@ export function hostAttested(inner: Transport): Transport {
   return attesting(inner, ({ remote }, { host }) => remote.startsWith(`${host}:`));
 }
 
-/** As a process that is too busy to accept connections: those that arrive while it `isBusy` are never answered. */
-export function backlogged(inner: Transport, isBusy: () => boolean): Transport {
+/** As a busy process, or a firewall: connections that arrive while it `isBusy` are never answered. */
+export function backlogged(inner: Transport, isBusy: (link: Link) => boolean): Transport {
   const ignore = () => {};
   const hang = (link: Link) => link.open({ onFrame: ignore, onPartialFrame: ignore, onClose: ignore });
   return {
     name: inner.name,
-    listen: (onLink) => inner.listen((link) => (isBusy() ? hang(link) : onLink(link))),
+    listen: (onLink) => inner.listen((link) => (isBusy(link) ? hang(link) : onLink(link))),
     dial: (info, options) => inner.dial(info, options),
     close: () => inner.close(),
   };

@@ -11,7 +11,7 @@ import { type Identity, isSigned } from '../../base/identity/identity.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { encode } from '../../base/wire/encode.js';
 import { protocolVersions } from '../../base/wire/layout.js';
-import type { Hello, Part, Proof } from '../../base/wire/messages.js';
+import type { Hello, Part, PortReport, Proof } from '../../base/wire/messages.js';
 import type { GroupSecrets, Prove } from './group-secrets.js';
 import { judgeHello } from './hello.js';
 import type { PeerKeyCache } from './peer-key-cache.js';
@@ -35,6 +35,7 @@ export interface HandshakeContext {
   readonly quorum?: number | undefined;
   readonly maxLeaseMs?: number | undefined;
   readonly isForming?: () => boolean;
+  readonly port?: () => PortReport | undefined;
   readonly sendsOwnShare?: boolean;
   /** The parts that extensions add to HELLO. */
   readonly greeting?: (isForTwin: boolean) => readonly Part[] | undefined;
@@ -119,6 +120,7 @@ export class Handshake {
       quorum,
       maxLeaseMs: this.#context.maxLeaseMs,
       isForming: this.#context.isForming?.(),
+      port: this.#side === 'dialler' ? this.#context.port?.() : undefined,
       sendsOwnShare: this.#context.sendsOwnShare,
       isVisit,
       extra,

@@ -32,7 +32,7 @@ const LIFETIME_MS = 4 * 3_600_000;
  * closed port. It then keeps no sessions, so that all its peers must dial it, and drop it if that fails.
  */
 export const PORT_CHECK_MS = 10 * 60_000;
-const UNDIALLED_MS = 1.5 * PORT_CHECK_MS;
+export const UNDIALLED_MS = 1.5 * PORT_CHECK_MS;
 
 /** The longest time from a connection to the start of its session. */
 const CONNECTING_MS = 2 * limits.handshakeMs;

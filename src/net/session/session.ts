@@ -25,6 +25,7 @@ import {
   isAnnouncing,
   type Message,
   type Part,
+  type PortReport,
   type Proof,
   type Reply,
   type Request,
@@ -141,6 +142,8 @@ export class Session implements RequestChannel {
   usesPledges = false;
   /** Whether the peer sends its own registrations to the newcomers of a small group. */
   sendsOwnShare = false;
+  /** What the peer has said of its port when it dialled us. */
+  portReport: PortReport | undefined;
   /** Whether the peer ended the session because its node is closing. */
   isGoodbye = false;
   /** Whether the peer has shown that it accepts us, by a response or by a request of its own. */
@@ -470,6 +473,7 @@ export class Session implements RequestChannel {
     this.peer = hello.contact;
     this.usesPledges = hello.maxLeaseMs !== undefined;
     this.sendsOwnShare = hello.sendsOwnShare === true;
+    this.portReport = hello.port;
     if (!handshake.awaitsProof) this.#onKnown(handshake);
   }
 

@@ -32,7 +32,8 @@ export interface BootstrapDeps
   extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> {
   readonly selfLookup: SelfLookup;
   readonly peers: Peers;
-  /** Absent at a client-only node. */
+  /** These two are absent at a client-only node. */
+  readonly ownPort: { onUnreached(): void } | undefined;
   readonly reachability: Reachability | undefined;
 }
 
@@ -121,7 +122,7 @@ export class Bootstrap implements BootstrapView {
   /** Whether to delay our reply to `asker`, because our own first join is still waiting for a seed. */
   shouldDelayReplyTo(asker: EncodedContact): boolean {
     // Never delay the reply to one of our own seeds, or each of the two nodes would wait for the other.
-    return this.#join.awaitsFirstSeed && !this.#isSeedNode(asker);
+    return this.#join.awaitsFirstSeed && !this.isSeedNode(asker);
   }
 
   /** Replaces the seeds that were passed as an option. @throws DisgoverError `ERR_BAD_SEED`. */
@@ -164,6 +165,7 @@ export class Bootstrap implements BootstrapView {
 
   /** Called when a peer says that it cannot dial us. The result of `start` does not depend on so early a report. */
   onUnreached(peer: EncodedContact): void {
+    this.#deps.ownPort?.onUnreached();
     if (this.wasJoined) this.#deps.reachability?.onUnreached(peer);
   }
 
@@ -267,7 +269,7 @@ export class Bootstrap implements BootstrapView {
   }
 
   /** Whether the node has a seed's address, or is the peer that we reached by dialling a seed. */
-  #isSeedNode(node: EncodedContact): boolean {
+  isSeedNode(node: EncodedContact): boolean {
     const { seeds } = this.#join;
     if (addressesOf(node).some((address) => seeds.has(addressKey(address)))) return true;
     return seeds.askable.some(({ target }) => this.#deps.peers.idAt(target) === node.id);

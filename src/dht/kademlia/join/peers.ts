@@ -29,6 +29,7 @@ import type { QueryStep } from '../lookup/run-lookup.js';
 import type { Routing } from '../routing/routing.js';
 import type { SeedAnswer, SeedRequest } from './join.js';
 import type { Joiners } from './joiners.js';
+import type { OwnPort } from './own-port.js';
 import type { PortChecks } from './port-checks.js';
 
 /** Leaves no active session. The next routine ping of the same node is about 15 minutes away. */
@@ -78,7 +79,8 @@ export interface PeersDeps {
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
   readonly replicaHooks: ReplicaHooks | undefined;
-  /** These two are absent at a client-only node. */
+  /** These three are absent at a client-only node. */
+  readonly ownPort: OwnPort | undefined;
   readonly joiners: Joiners | undefined;
   readonly portChecks: PortChecks | undefined;
   readonly selfLookup: { readonly listedBySeeds: readonly EncodedContact[] };
@@ -98,7 +100,8 @@ export class Peers {
    * refuse us.
    */
   onSession(session: Session): void {
-    if (!session.isDialled) this.#offerToTable(session);
+    if (this.#deps.portChecks?.believesPort(session)) this.#addToTable(session, (session.peer as EncodedContact).addresses);
+    else if (!session.isDialled) this.#offerToTable(session);
     this.#deps.joiners?.onHandshakeEnded(session);
   }
 
@@ -279,7 +282,7 @@ export class Peers {
     const claimsNewAddress = !session.isDialled && this.#deps.routing.hasOtherAddress(peer);
     if (claimsNewAddress) session.isAddressProved = false;
     if (claimsNewAddress || !wasReachedAtOwnAddress(session)) this.#requestAddressCheck(peer, session);
-    else this.#addToTable(peer, session);
+    else this.#addToTable(session, session.reachedAt);
   }
 
   /**
@@ -289,7 +292,8 @@ export class Peers {
   #requestAddressCheck(peer: EncodedContact, session: Session): void {
     const { routing, rateLimiter, self } = this.#deps;
     // We need the peers that we chose to dial, and those that have a transport that we lack.
-    const isUrgent = session.isDialled || isBridging(self.transportNames, peer);
+    const wantsCheck = session.portReport === 'unchecked' && session.isAddressProved;
+    const isUrgent = session.isDialled || wantsCheck || isBridging(self.transportNames, peer);
     if (isUrgent) {
       routing.verify(peer, session.isAddressProved);
       return;
@@ -299,12 +303,13 @@ export class Peers {
       routing.onDialledBy(peer, session.isAddressProved, this.#isBeingAsked(peer));
   }
 
-  #addToTable(peer: EncodedContact, session: Session): void {
+  #addToTable(session: Session, addresses: readonly TransportInfo[]): void {
+    const peer = session.peer as EncodedContact;
     const { routing, dialPolicy, bridges } = this.#deps;
     // Contacts given by the application are exempt from most limits on dialling. If the peer was given that way,
     // exempt the contact that it has sent us too, because later dials will use that one.
     if (dialPolicy.isGiven(peer)) dialPolicy.trust(peer);
-    routing.addAtAddresses(peer, session.reachedAt);
+    routing.addAtAddresses(peer, addresses);
     bridges.recordResponse(peer);
   }
 
@@ -461,6 +466,8 @@ export class Peers {
       }
       return false; // Never end the lookup early.
     };
+    const portCheck = isJoining ? this.#deps.ownPort?.askForCheck(start) : undefined;
+    if (portCheck !== undefined) await portCheck;
     try {
       const query = { target: { key: self.contact.key }, isJoining, share: replicaFetch?.shareRequest };
       // The connections stay open until idle. If we shut down soon, we use them to tell our neighbours.

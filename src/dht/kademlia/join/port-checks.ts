@@ -1,13 +1,20 @@
-// Dials connected peers now and then. An open session hides a port that has closed, from both of its ends.
+// Decides when to check the port of a connected peer by dialling it.
+//
+// A peer's word that its port is open (`own-port.ts`) replaces the first check. Later checks remain, because an open session
+// hides a port that has closed, from both of its ends.
+//
+// Invariant: the word counts only for the machine that the link comes from, only where no other node is known at that
+// address, and only until a request to the peer fails. So a lie lists at most another port of the liar's own machine.
 
 import type { TransportInfo } from '../../../base/contracts/transport.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { PORT_CHECK_MS } from '../../../net/session/idle-sessions.js';
+import type { Session } from '../../../net/session/session.js';
 import type { SessionPool } from '../../../net/session/session-pool.js';
 import type { KademliaDeps } from '../deps.js';
 
-export interface PortChecksDeps extends Pick<KademliaDeps, 'options' | 'routing' | 'client'> {
+export interface PortChecksDeps extends Pick<KademliaDeps, 'options' | 'routing' | 'client' | 'liveness'> {
   readonly pool: SessionPool;
   readonly peers: { pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> };
 }
@@ -22,6 +29,19 @@ export class PortChecks {
   constructor(deps: PortChecksDeps) {
     this.#deps = deps;
     this.#portsCheckedAt = deps.options.runtime.now();
+  }
+
+  /** Whether a peer that has just dialled us may enter the table on its word. */
+  believesPort(session: Session): boolean {
+    const { options, routing, liveness } = this.#deps;
+    const { portReport, isDialled, isVisit, isAddressProved, hasProvedKey } = session;
+    const peer = session.peer as EncodedContact;
+    const [address, ...others] = peer.addresses;
+    if (portReport !== 'open' || isDialled || isVisit || !isAddressProved || !hasProvedKey) return false;
+    // In a small group there are few dials to save, and each peer's own check tells a blocked node sooner.
+    if (address === undefined || others.length > 0 || routing.size < options.k) return false;
+    const hasFailed = routing.hasJustFailed(peer) || routing.lostNodes.has(peer) || liveness.isSilent(peer);
+    return !hasFailed && !routing.hasOtherAddress(peer) && (routing.lastIdAt(address) ?? peer.id) === peer.id;
   }
 
   onTick(): void {

@@ -15,10 +15,12 @@ import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { KademliaDeps } from '../deps.js';
+import type { OwnPort } from './own-port.js';
 
 export interface ReachabilityDeps
   extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> {
-  readonly bootstrap: { updateState(): void };
+  readonly ownPort: Pick<OwnPort, 'wasDialled'>;
+  readonly bootstrap: { updateState(): void; isSeedNode(node: EncodedContact): boolean };
 }
 
 /** By this time after the join, a neighbour's dial to us has succeeded or timed out. */
@@ -103,13 +105,18 @@ export class Reachability {
     this.#becomeUndiallableIfMostFail();
   }
 
-  /** Unless a peer dials us soon, asks our nearest neighbour, whose response says whether it has tried in vain. */
+  /**
+   * Unless a peer that is no seed dials us soon, asks the nearest of those, whose response says whether it has tried in vain.
+   * If all neighbours are seeds, any dial will do.
+   */
   askNeighbourLater(): void {
-    const { self, alarms, routing } = this.#deps;
-    if (this.#status !== 'unknown') return;
+    const { self, options, alarms, routing, ownPort, bootstrap } = this.#deps;
+    if (ownPort.wasDialled) return;
     alarms.after(DIAL_BACK_MS, () => {
-      if (this.#status === 'unknown')
-        for (const node of routing.closest(self.contact.key, 1)) routing.checkLiveness(node);
+      const neighbours = ownPort.wasDialled ? [] : routing.closest(self.contact.key, options.k);
+      const other = neighbours.find((node) => !bootstrap.isSeedNode(node));
+      const asked = other ?? (this.#status === 'unknown' ? neighbours[0] : undefined);
+      if (asked !== undefined) routing.checkLiveness(asked);
     });
   }
 }

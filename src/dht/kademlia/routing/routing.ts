@@ -105,7 +105,7 @@ export class Routing implements CheckedTable {
     return this.#table.size;
   }
 
-  get lostNodes(): Pick<LostNodes, 'contacts' | 'idsReturnedSince'> {
+  get lostNodes(): Pick<LostNodes, 'has' | 'contacts' | 'idsReturnedSince'> {
     return this.#lostNodes;
   }
 

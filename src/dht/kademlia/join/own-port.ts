@@ -1,0 +1,89 @@
+// Tells the peers that we dial whether our port is open, so that they need not dial back (`port-checks.ts`).
+//
+// A link proves the machine that it comes from, but not the port on which that node listens. If each peer checked the port
+// itself, that would be a third of a join's dials. So a joining node first asks one neighbour for the check.
+//
+// Invariant: a node says that its port is open only if a peer that is not one of its seeds has dialled it lately, and no peer
+// has failed to. A firewall often admits the seeds alone. A node that cannot say so is checked by each peer, and so stays out
+// of their tables, and learns why.
+
+import { closestOf } from '../../../base/id/closest-list.js';
+import { limits } from '../../../base/limits.js';
+import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { PortReport } from '../../../base/wire/messages.js';
+import { UNDIALLED_MS } from '../../../net/session/idle-sessions.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
+import type { KademliaDeps } from '../deps.js';
+
+export interface OwnPortDeps extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'client' | 'routing'> {
+  readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
+  readonly bootstrap: { isSeedNode(node: EncodedContact): boolean };
+}
+
+/** Two dials with their handshakes, one after the other. */
+const ROUND_TRIPS_OF_CHECK = 8;
+
+export class OwnPort {
+  readonly #deps: OwnPortDeps;
+  #dialledAt = Number.NEGATIVE_INFINITY;
+  #unreachedAt = Number.NEGATIVE_INFINITY;
+  #check: Resolvers<void> | undefined;
+
+  constructor(deps: OwnPortDeps) {
+    this.#deps = deps;
+  }
+
+  get report(): PortReport | undefined {
+    if (this.#check !== undefined) return 'unchecked';
+    return this.#mayReport && this.wasDialled ? 'open' : undefined;
+  }
+
+  /** Whether a peer that is no seed has dialled us lately. */
+  get wasDialled(): boolean {
+    return this.#isRecent(this.#dialledAt);
+  }
+
+  /** A peer has connected to an address in our contact. */
+  onDialledBy(peer: EncodedContact): void {
+    if (this.#deps.bootstrap.isSeedNode(peer)) return;
+    this.#dialledAt = this.#deps.options.runtime.now();
+    this.#check?.resolve();
+  }
+
+  /** A peer has failed to connect to our address. */
+  onUnreached(): void {
+    this.#unreachedAt = this.#deps.options.runtime.now();
+  }
+
+  /**
+   * Asks the nearest of these nodes to dial us, if that can save dials. Resolves when a peer has done so, or after a few
+   * round trips. Never rejects.
+   */
+  askForCheck(nodes: readonly EncodedContact[]): Promise<void> | undefined {
+    const { options, self, alarms, client, routing, roundTrip, bootstrap } = this.#deps;
+    if (nodes.length <= options.k || !this.#mayReport || this.report !== undefined) return undefined;
+    const witness = closestOf(self.contact.key, nodes, options.k).find(
+      (node) => routing.get(node.id) === undefined && !bootstrap.isSeedNode(node),
+    );
+    if (witness === undefined) return undefined;
+    const check = withResolvers<void>();
+    this.#check = check;
+    const waitMs = Math.min(roundTrip.fewMs(ROUND_TRIPS_OF_CHECK), limits.requestFirstMs);
+    const alarm = alarms.after(waitMs, check.resolve);
+    client.ping(witness, witness.idBytes, {}).catch(() => check.resolve());
+    return check.promise.then(() => {
+      alarm.cancel();
+      this.#check = undefined;
+    });
+  }
+
+  /** A dial shows that one address works, but not which. */
+  get #mayReport(): boolean {
+    return this.#deps.self.contact.addresses.length === 1 && !this.#isRecent(this.#unreachedAt);
+  }
+
+  #isRecent(time: number): boolean {
+    return this.#deps.options.runtime.now() - time < UNDIALLED_MS;
+  }
+}
