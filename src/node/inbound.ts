@@ -79,7 +79,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
       maxLeaseMs: options.maxLeaseMs,
       sendsOwnShare: true,
       isForming: () => deps.groupSize.isForming,
-      port: () => deps.ownPort?.report,
+      portReport: () => deps.ownPort?.report,
       greeting: (isForTwin) => extensions.greeting(isForTwin),
       onAdmitted: (hello) => onAdmitted(hello, deps),
       onSignature: (what) => reports.count(what === 'made' ? 'signatureMade' : 'signatureChecked'),

@@ -96,7 +96,7 @@ function write(message: MessageVector): Buffer {
 
 /** The peer lacks the parts about copies, claims and watches, as earlier releases do (docs/contributing/protocol.md, 8.9). */
 const LACKED =
-  /^(question|word|stamps|origin|wanted|copy|waited|deferred|declined|replicas|reserved|votes|watch|lease|isNew|poll|news|share|closing|leases|unsure|hasMore|takenOver|withdrewAll|known|resumes|untouchedMs|setFull|notHeld|has|isSame|same|suspect|heardMs|offerPrefix|offering|quorum|maxLeaseMs|sendsOwnShare|book|pledged)$/;
+  /^(question|word|stamps|origin|wanted|copy|waited|deferred|declined|replicas|reserved|votes|watch|lease|isNew|poll|news|share|closing|leases|unsure|hasMore|takenOver|withdrewAll|known|resumes|untouchedMs|setFull|notHeld|has|isSame|same|suspect|heardMs|offerPrefix|offering|quorum|maxLeaseMs|sendsOwnShare|portReport|book|pledged)$/;
 
 function withoutLacked(message: MessageVector): MessageVector {
   const { host: _, ...rest } = message as MessageVector & { host?: string };

@@ -205,6 +205,8 @@ def frame(message, ending=NONE):
             ending = parts((8, u8(message['quorum'])), (10, u32(message['maxLeaseMs'])))
         if 'sendsOwnShare' in message:
             ending = parts((11, b''))
+        if 'portReport' in message:
+            ending = parts(({'open': 12, 'unchecked': 13}[message['portReport']], b''))
         return (u8(0x01) + MAGIC + u32(message['minVersion']) + u32(message['maxVersion']) + bytes.fromhex(message['nonce'])
                 + short(message['group'].encode()) + short(id_bytes(message.get('expectedId', ''))) + long(contact(message['contact'])) + ending)
     if kind == 'close':
@@ -768,6 +770,8 @@ def frames():
         ('PONG of the owner of a claim', {**PONG, 'contact': ACTOR, 'word': {**WORD, 'isOwner': True}}),
         ('HELLO with a quorum and a longest lease', {**HELLO, 'quorum': 3, 'maxLeaseMs': 1200000}),
         ('HELLO of a node that sends its own share', {**HELLO, 'sendsOwnShare': True}),
+        ('HELLO of a dialler whose port is open', {**HELLO, 'portReport': 'open'}),
+        ('HELLO that asks for a check of the port', {**HELLO, 'portReport': 'unchecked'}),
         ('PING that begins a book with the id Zm9v', {**PING, 'book': {**BOOK, 'edition': 0, 'number': 1, 'added': [token('Zm9v')]}}),
         ('PING that renews a book', {**PING, 'book': BOOK}),
         ('PING that adds two names to a book, and removes one', {**PING, 'book': {

@@ -35,7 +35,7 @@ export interface HandshakeContext {
   readonly quorum?: number | undefined;
   readonly maxLeaseMs?: number | undefined;
   readonly isForming?: () => boolean;
-  readonly port?: () => PortReport | undefined;
+  readonly portReport?: () => PortReport | undefined;
   readonly sendsOwnShare?: boolean;
   /** The parts that extensions add to HELLO. */
   readonly greeting?: (isForTwin: boolean) => readonly Part[] | undefined;
@@ -120,7 +120,7 @@ export class Handshake {
       quorum,
       maxLeaseMs: this.#context.maxLeaseMs,
       isForming: this.#context.isForming?.(),
-      port: this.#side === 'dialler' ? this.#context.port?.() : undefined,
+      portReport: this.#side === 'dialler' ? this.#context.portReport?.() : undefined,
       sendsOwnShare: this.#context.sendsOwnShare,
       isVisit,
       extra,

@@ -473,7 +473,7 @@ export class Session implements RequestChannel {
     this.peer = hello.contact;
     this.usesPledges = hello.maxLeaseMs !== undefined;
     this.sendsOwnShare = hello.sendsOwnShare === true;
-    this.portReport = hello.port;
+    this.portReport = hello.portReport;
     if (!handshake.awaitsProof) this.#onKnown(handshake);
   }
 

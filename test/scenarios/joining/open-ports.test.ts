@@ -56,7 +56,11 @@ function inNetwork(tell: (network: Network, group: SimulatedGroup) => Promise<vo
 }
 
 /** The node says that its port is open, whatever has happened. It advertises `advertised` in place of its own address. */
-async function liar(group: SimulatedGroup, advertised: { host: string; port: number }, options = {}): Promise<Disgover> {
+async function liar(
+  group: SimulatedGroup,
+  advertised: { host: string; port: number },
+  options = {},
+): Promise<Disgover> {
   const inner = group.transportOf('liar');
   const transport: Transport = {
     name: inner.name,

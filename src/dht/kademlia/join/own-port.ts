@@ -16,7 +16,8 @@ import { UNDIALLED_MS } from '../../../net/session/idle-sessions.js';
 import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { KademliaDeps } from '../deps.js';
 
-export interface OwnPortDeps extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'client' | 'routing'> {
+export interface OwnPortDeps
+  extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'client' | 'routing'> {
   readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
   readonly bootstrap: { isSeedNode(node: EncodedContact): boolean };
 }

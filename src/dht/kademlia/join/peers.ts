@@ -100,7 +100,8 @@ export class Peers {
    * refuse us.
    */
   onSession(session: Session): void {
-    if (this.#deps.portChecks?.believesPort(session)) this.#addToTable(session, (session.peer as EncodedContact).addresses);
+    if (this.#deps.portChecks?.believesPort(session))
+      this.#addToTable(session, (session.peer as EncodedContact).addresses);
     else if (!session.isDialled) this.#offerToTable(session);
     this.#deps.joiners?.onHandshakeEnded(session);
   }
