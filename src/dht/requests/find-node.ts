@@ -21,8 +21,8 @@ import type { TakeoverVotes } from '../features/claim/takeover-votes.js';
 import { type BridgeHandlerDeps, onFindForPeer } from '../features/relay-service/handlers.js';
 import { onWatch, type WatchHandlerDeps } from '../features/watch/handlers.js';
 import { type ClosestNodesDeps, closestNodesFor } from '../kademlia/find-node.js';
-import type { Joiners } from '../kademlia/join/joiners.js';
 import type { Merger } from '../kademlia/join/merger.js';
+import type { PortChecks } from '../kademlia/join/port-checks.js';
 import type { Routing } from '../kademlia/routing/routing.js';
 
 export type FindNodeDeps = ClosestNodesDeps &
@@ -33,7 +33,7 @@ export type FindNodeDeps = ClosestNodesDeps &
   BridgeHandlerDeps & {
     readonly routing: Pick<Routing, 'hasNodeOutside'>;
     readonly merger: Pick<Merger, 'onFindNode'>;
-    readonly joiners: Pick<Joiners, 'isUnreached'>;
+    readonly portChecks: Pick<PortChecks, 'isUnreached'>;
     readonly contacts: { readonly held: Pick<HeldContacts, 'isDeclined' | 'hostCountOf'> };
     readonly holder: Pick<Holder, 'isTakenOver' | 'hasDialBackFailed' | 'isDialingBack'>;
     readonly handoff: Pick<Handoff, 'settledNodesNear'> & {
@@ -92,7 +92,7 @@ function nodesOf(
   const { exact, conflicts, setFull } = abridgeSets({ exact: value, conflicts: before }, request, deps);
   const declined = indexesOf(announced, (contact) => contacts.held.isDeclined(contact));
   const takenOver = indexesOf(announced, (contact) => holder.isTakenOver(contact, session, request));
-  const dialBackFailed = holder.hasDialBackFailed(session) || deps.joiners.isUnreached(request, session);
+  const dialBackFailed = holder.hasDialBackFailed(session) || deps.portChecks.isUnreached(request, session);
   const isVerifying = announced.length > 0 && holder.isDialingBack(session);
   const notHeld =
     isVerifying || dialBackFailed

@@ -1,7 +1,7 @@
 // A firewall begins to drop new connections to a node that has joined. Its open connections keep working.
 
 import { expect } from 'chai';
-import type { Disgover } from '../../../src/index.js';
+import type { Disgover, Transport } from '../../../src/index.js';
 import { hostRange } from '../../support/owners.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { backlogged, hostAttested } from '../../support/unattested.js';
@@ -35,6 +35,30 @@ describe('a node that peers can no longer connect to', () => {
         firewall.isClosed = false;
         await group.runtime.sleep(120_000);
         expect(warns(node)).to.equal(false);
+      }));
+
+  for (const seed of [1, 2, 3, 4])
+    it(`also warns if its own links prove its port, with seed ${seed}`, () =>
+      new SimulatedGroup(seed).run(async (group) => {
+        let isBlocked = false;
+        const inner = group.transportOf('new');
+        const dial: Transport['dial'] = async (info, options) => {
+          if (!isBlocked || info.host !== 'node-1') return inner.dial(info, options);
+          await new Promise((resolve) => options?.signal?.addEventListener('abort', resolve));
+          throw new Error('the dial was aborted');
+        };
+        await group.startMany(4);
+        await group.runtime.sleep(20_000);
+        isBlocked = true;
+        const transport = {
+          name: inner.name,
+          listen: inner.listen.bind(inner),
+          close: () => inner.close(),
+          dial,
+        };
+        await group.start('new', ['node-0'], { transport });
+        await group.runtime.sleep(150_000);
+        expect(group.all.filter(warns)).to.deep.equal([group.get('node-1')]);
       }));
 
   for (const others of [3, 12])

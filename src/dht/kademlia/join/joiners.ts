@@ -1,6 +1,5 @@
 // What a listening node knows of the peers that are joining through it.
 
-import { equalBytes } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
@@ -11,9 +10,6 @@ import type { KademliaDeps } from '../deps.js';
 import { ConcurrentJoins, type ConcurrentJoinsDeps } from './concurrent-joins.js';
 
 export type JoinersDeps = ConcurrentJoinsDeps & Pick<KademliaDeps, 'options' | 'routing'>;
-
-/** The address of a connected peer that the table lacks is checked about once a minute. */
-const FAILED_CHECK_MS = 120_000;
 
 export class Joiners {
   readonly #deps: JoinersDeps;
@@ -46,14 +42,6 @@ export class Joiners {
       this.#sessions.set(session, (session.peer as EncodedContact).id);
     const hasNodesForFullReply = routing.size >= options.k;
     return hasNodesForFullReply ? undefined : this.#concurrentJoins.awaitEarlierJoiners(request, session);
-  }
-
-  /** Whether the peer is looking up its own key, and we have failed to reach it at its address. */
-  isUnreached({ target }: FindNode, session: Session): boolean {
-    const { routing, options } = this.#deps;
-    const peer = session.peer as EncodedContact;
-    if (!('key' in target) || !equalBytes(target.key, peer.key) || session.reachedAt.length > 0) return false;
-    return routing.couldAdd(peer) && routing.isLostSince(peer, options.runtime.now() - FAILED_CHECK_MS);
   }
 
   /** Whether the node has recently told us that it is joining. */

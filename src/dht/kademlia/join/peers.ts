@@ -104,6 +104,7 @@ export class Peers {
       this.#addToTable(session, (session.peer as EncodedContact).addresses);
     else if (!session.isDialled) this.#offerToTable(session);
     this.#deps.joiners?.onHandshakeEnded(session);
+    this.#deps.portChecks?.onSession(session);
   }
 
   /**
@@ -204,6 +205,7 @@ export class Peers {
     // A dial that was refused locally is not a failure of the node.
     if (wasNotDialled(error)) routing.removeUndiallable(target);
     else routing.recordFailure(target, askedAt);
+    if (error.code === 'ERR_DIAL_FAILED') this.#deps.portChecks?.onDialFailed(target);
   }
 
   /**

@@ -7,8 +7,10 @@
 // address, and only until a request to the peer fails. So a lie lists at most another port of the liar's own machine.
 
 import type { TransportInfo } from '../../../base/contracts/transport.js';
+import { equalBytes } from '../../../base/id/bytes.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { FindNode } from '../../../base/wire/messages.js';
 import { PORT_CHECK_MS } from '../../../net/session/idle-sessions.js';
 import type { Session } from '../../../net/session/session.js';
 import type { SessionPool } from '../../../net/session/session-pool.js';
@@ -22,8 +24,13 @@ export interface PortChecksDeps extends Pick<KademliaDeps, 'options' | 'routing'
 /** The proof of a connected peer's address is renewed this long before it expires. */
 const RENEWAL_MS = 5 * 60_000;
 
+/** The address of a connected peer that the table lacks is checked about once a minute. */
+const FAILED_CHECK_MS = 120_000;
+
 export class PortChecks {
   readonly #deps: PortChecksDeps;
+  /** When a dial has last failed to a peer whose own link proves its port. */
+  readonly #refutedAt = new WeakMap<Session, number>();
   #portsCheckedAt: number;
 
   constructor(deps: PortChecksDeps) {
@@ -42,6 +49,37 @@ export class PortChecks {
     if (address === undefined || others.length > 0 || routing.size < options.k) return false;
     const hasFailed = routing.hasJustFailed(peer) || routing.lostNodes.has(peer) || liveness.isSilent(peer);
     return !hasFailed && !routing.hasOtherAddress(peer) && (routing.lastIdAt(address) ?? peer.id) === peer.id;
+  }
+
+  onSession(session: Session): void {
+    if (this.#deps.liveness.isSilentStranger(session.peer as EncodedContact)) this.#doubtLink(session);
+  }
+
+  onDialFailed(node: EncodedContact): void {
+    const session = this.#deps.pool.getActive(node);
+    if (session !== undefined) this.#doubtLink(session);
+  }
+
+  /**
+   * Some links, such as those in memory, prove the port of their dialler, so nobody dials back. But a firewall may let nothing
+   * in. Our dial may also have begun during a partition, so only a second failure counts.
+   */
+  #doubtLink(session: Session): void {
+    const { options, client } = this.#deps;
+    if (session.isDialled || session.reachedAt.length === 0) return;
+    client.visit(session.peer as EncodedContact).catch(({ code }) => {
+      if (code === 'ERR_DIAL_FAILED') this.#refutedAt.set(session, options.runtime.now());
+    });
+  }
+
+  /** Whether the peer is looking up its own key, and we have lately failed to reach it at its address. */
+  isUnreached({ target }: FindNode, session: Session): boolean {
+    const { routing, options } = this.#deps;
+    const peer = session.peer as EncodedContact;
+    if (!('key' in target) || !equalBytes(target.key, peer.key)) return false;
+    const since = options.runtime.now() - FAILED_CHECK_MS;
+    if (session.reachedAt.length > 0) return (this.#refutedAt.get(session) ?? -Infinity) >= since;
+    return routing.couldAdd(peer) && routing.isLostSince(peer, since);
   }
 
   onTick(): void {

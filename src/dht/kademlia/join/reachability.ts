@@ -64,7 +64,8 @@ export class Reachability {
     const { options, alarms, routing } = this.#deps;
     const since = options.runtime.now() - DIAL_BACK_MS;
     if (this.#status !== 'dialled' || this.#dialledAt >= since) return;
-    alarms.after(DIAL_BACK_MS, () => {
+    // That may take two dials.
+    alarms.after(2 * DIAL_BACK_MS, () => {
       if (this.#dialledAt < since && routing.isNeighbour(node)) routing.checkLiveness(node);
     });
   }

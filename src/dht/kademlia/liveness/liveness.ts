@@ -216,6 +216,11 @@ export class Liveness {
     return this.#silenceOf(node) !== undefined;
   }
 
+  /** Whether the node is silent, and was not in the routing table when that began. */
+  isSilentStranger(node: EncodedContact): boolean {
+    return this.#silenceOf(node)?.wasInRoutingTable === false;
+  }
+
   isGone(node: EncodedContact): boolean {
     return this.records.get(node)?.state === 'gone';
   }
