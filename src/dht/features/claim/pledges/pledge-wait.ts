@@ -113,8 +113,10 @@ export class PledgeWait {
   #pauseAfterRefusal(refusalMs: number): number {
     const { options, roundTrip } = this.#deps;
     const backoffMs = this.#backoff.after('yield', roundTrip.fewMs(1)) * randomFraction(options.runtime);
+    // A rival's pledges are fresh. Each request for older ones may leave a pledge behind, if this process crashes meanwhile.
+    const awaitsTurn = this.#headStartMs > 0 && refusalMs < this.#pledge.book.lease.leaseMs - PLEDGES_WAIT_MS;
     // A round takes time itself, and must not run into the head start.
-    if (backoffMs + roundTrip.pauseMs < refusalMs) return backoffMs;
+    if (!awaitsTurn && backoffMs + roundTrip.pauseMs < refusalMs) return backoffMs;
     this.#backoff = new SplitBackoff(this.#deps);
     return this.#turnAfter(refusalMs);
   }
