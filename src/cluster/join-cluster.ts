@@ -96,7 +96,7 @@ export class Cluster {
     this.#list = new ClusterList({
       host: () => this.#exchange.host,
       known: () => this.#exchange.members.list,
-      findSet: setFinderOf(node),
+      findSet: setFinderOf(node, () => ['guest', 'refused'].includes(this.control.state)),
       store,
       onDecided: (ended) => {
         this.#exchange.onDecided(ended);
