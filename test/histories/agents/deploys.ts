@@ -95,6 +95,7 @@ export class Deploys {
     process.isLast = false;
     scene.world.probeMsOf.set(SLOW_TARGET, SLOW_PROBE_MS);
     const body = { ...bodyOf(process), check: { tcp: SLOW_TARGET, timeout: 5 } };
+    const givesUpAt = scene.now + PATIENCE_MS;
     const sending = this.#send(process, 'PUT', '', body, PATIENCE_MS);
     const listed = new Set<number | undefined>();
     // `#send` has a timeout.
@@ -104,7 +105,9 @@ export class Deploys {
     if (status >= 400 && status < 500) return;
     listed.delete(version);
     const wasTaken = [...listed].every((one) => this.#processes.some((other) => other.version === one));
-    assert(!(status === 200 && wasTaken), `process ${version} has given up, but replaces ${[...listed]}`);
+    // A check that the previous process has too needs no first probe, so the response may be in time.
+    const hasGivenUp = scene.now >= givesUpAt;
+    assert(!(status === 200 && wasTaken && hasGivenUp), `process ${version} has given up, but replaces ${[...listed]}`);
     this.#processes.push(process);
   }
 
