@@ -177,7 +177,14 @@ export class Ballot {
     if (furthestVoter !== undefined && this.#isNearId(furthestVoter)) return false;
     // If most nodes are silent, we may be cut off, and only a lookup shows which nodes the others still know.
     const { lookupRunner, liveness } = this.#deps;
-    return !lookupRunner.knowsGroup || candidates.length <= liveness.allSilentNodes().length;
+    const knowsVoters = lookupRunner.knowsGroup || this.#isClientOfSmallGroup;
+    return !knowsVoters || candidates.length <= liveness.allSilentNodes().length;
+  }
+
+  /** Nobody tells a client-only node of newcomers. Where pledges decide, it is enough that a voter names those that are closer. */
+  get #isClientOfSmallGroup(): boolean {
+    const { self, routing, options } = this.#deps;
+    return this.ignoresSilentNodes && self.isClientOnly && routing.size < options.replicas;
   }
 
   async #lookUpCandidates(signal: Abortable): Promise<readonly EncodedContact[]> {
