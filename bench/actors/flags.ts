@@ -41,6 +41,7 @@ export const flags = {
     1,
     'overload: the share of its quota that the traffic takes (default: 0.8 for a pause, 0.6 for kills)',
   ),
+  'handler-ms': number(0, 1_000, 'overload: the CPU time of the handler for each POST', 5),
   proved: flag(
     'overload: the hosts have quorum and maxLeaseMs. Those of an earlier release have only quorum',
   ),

@@ -14,7 +14,7 @@ const CLAIM = `local owner = redis.call('GET', KEYS[1])
   if not owner or redis.call('EXISTS', owner) == 0 then owner = ARGV[1] redis.call('SET', KEYS[1], owner) end
   return redis.status_reply(owner)`.replaceAll('\n', ' ');
 
-export async function roomsOnRedis(port: number, url: string): Promise<RequestListener> {
+export async function roomsOnRedis(port: number, url: string, work: () => void): Promise<RequestListener> {
   const socket = connect({ host: '127.0.0.1', port, noDelay: true });
   const waiting: ((line: string) => void)[] = [];
   createInterface({ input: socket }).on('line', (line) => waiting.shift()?.(line.slice(1)));
@@ -69,7 +69,10 @@ export async function roomsOnRedis(port: number, url: string): Promise<RequestLi
     const isForwarded = 'forwarded' in request.headers;
     for (let attempts = 0; performance.now() < until; attempts++) {
       const owner = await ownerOf(name);
-      if (owner === self()) return response.end('ok');
+      if (owner === self()) {
+        work();
+        return response.end('ok');
+      }
       const status = isForwarded ? 421 : await forward(owner, name, body);
       if (status === 421) owners.delete(name);
       if (status !== 421 || isForwarded) return response.writeHead(status).end('ok');

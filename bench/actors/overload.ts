@@ -21,7 +21,8 @@ const WARM_UP_MS = 35_000;
 const WINDOW_MS = 5_000;
 const GIVE_UP_MS = 40_000;
 const LONGEST_RECOVERY_MS = 180_000;
-/** Service is full when this share of the POSTs gets its answer within a second, in two windows in a row. */
+const LATE_MS = 1_000;
+/** Service is full when this share of the POSTs succeeds without being late, in two windows in a row. */
 const FULL_SERVICE = 0.95;
 
 interface Host {
@@ -54,6 +55,8 @@ type Cause = (typeof causes)[keyof typeof causes];
 
 class Traffic {
   readonly failures = new Map<string, number>();
+  /** Successful POSTs that have taken longer than LATE_MS. */
+  late = 0;
   readonly #hosts: readonly Host[];
   readonly #agent = new Agent({ keepAlive: true, timeout: 2_000 });
   #turn = 0;
@@ -82,7 +85,8 @@ class Traffic {
       const sentAt = performance.now();
       const status = await this.post(random.integer(rooms));
       if (status !== '200') this.failures.set(status, (this.failures.get(status) ?? 0) + 1);
-      else if (performance.now() - sentAt < 1_000) this.#quick++;
+      else if (performance.now() - sentAt < LATE_MS) this.#quick++;
+      else this.late++;
     };
     for (let dueAt = performance.now(); !this.#isStopped; await sleep(10))
       for (; dueAt < performance.now(); dueAt += 1_000 / rate) void postAndCount();
@@ -127,7 +131,9 @@ function measure(
       (await Promise.all(hosts.map((host) => host.process.call(call)))).reduce((sum, one) => sum + one);
     let share: number | undefined;
     const addHost = async () => {
-      const host = await startHost(spare.shift() as RoomProcess, hosts);
+      const process = spare.shift() as RoomProcess;
+      await process.call('setHandlerMs', parameters['handler-ms']);
+      const host = await startHost(process, hosts);
       if (share !== undefined) await host.process.call('limit', share);
       hosts.push(host);
     };
@@ -144,6 +150,7 @@ function measure(
       await Promise.all(hosts.map((host) => host.process.call('limit', share)));
       if (server !== undefined) limitProgram(server, share);
       await sleep(WINDOW_MS);
+      traffic.late = 0;
       await cause.play(group, hosts, addHost);
       const recoveryMs = await traffic.recoveryMs(parameters);
       return {
@@ -151,6 +158,7 @@ function measure(
         load: usedShare / share,
         recoveryMs,
         failures: new Map(traffic.failures),
+        late: traffic.late,
         lostRooms: await total('lostRooms'),
       };
     } finally {
@@ -185,7 +193,7 @@ type Measured = Awaited<ReturnType<typeof measure>>;
 /** A pause must cost no room and no request. Kills must cost no more than with the earlier release, if that has run. */
 function figuresOf(
   cause: Cause,
-  { share, load, recoveryMs, failures, lostRooms }: Measured,
+  { share, load, recoveryMs, failures, late, lostRooms }: Measured,
   released?: Measured,
 ): Figure[] {
   const isPause = cause === causes.pause;
@@ -201,11 +209,12 @@ function figuresOf(
       ...(isPause && { most: 0 }),
     },
     {
-      name: '  POSTs that failed',
-      value: failed,
+      name: '  POSTs that failed or were late',
+      value: failed + late,
       unit: '',
-      ...(released && { most: sumOf(released.failures) }),
+      ...(released && { most: sumOf(released.failures) + released.late }),
     },
+    { name: '  POSTs that failed', value: failed, unit: '' },
     ...Array.from(failures, ([status, value]) => ({
       name: `    with ${status}`,
       value,
@@ -224,6 +233,7 @@ function figuresOfBaseline(title: string, baseline: Measured | undefined): Figur
     { name: `  ${title}: load`, value: baseline.load, unit: '' },
     { name: `  ${title}: full service after`, value: baseline.recoveryMs / 1_000, unit: 's' },
     { name: `  ${title}: POSTs that failed`, value: sumOf(baseline.failures), unit: '' },
+    { name: `  ${title}: POSTs that were late`, value: baseline.late, unit: '' },
   ];
 }
 

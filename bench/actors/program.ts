@@ -31,10 +31,16 @@ const loading = exportsOf<Package>(folder, ['', '/actors', '/transports/tcp']);
 const server = createServer();
 let ports: Ports = { node: 0, http: 0 };
 let lostRooms = 0;
+let handlerMs = 0;
 let node: Disgover;
 let rooms: Actors<unknown> | undefined;
 
 const nameOf = ({ url = '' }: IncomingMessage) => url.slice(1);
+
+/** What an application does for each POST. */
+function work(): void {
+  for (const until = performance.now() + handlerMs; performance.now() < until; );
+}
 
 async function listen(): Promise<string> {
   await once(server.listen(ports.http, host), 'listening');
@@ -46,6 +52,10 @@ const calls = {
 
   usePorts(given: Ports) {
     ports = given;
+  },
+
+  setHandlerMs(ms: number) {
+    handlerMs = ms;
   },
 
   async join({ seeds, ...options }: { seeds: readonly Contact[] } & GroupOptions) {
@@ -79,6 +89,7 @@ const calls = {
     const onRequest = async (request: IncomingMessage, response: ServerResponse) => {
       const body = await text(request).catch(() => undefined);
       if (body === undefined) return;
+      work();
       write({ type: 'posted', name: nameOf(request), number: body.trim() });
       response.setHeader('bytes', body.length).end('ok');
     };
@@ -96,7 +107,7 @@ const calls = {
   /** Rooms whose owners are in the Redis at this port. Resolves to its URL. */
   async hostOnRedis(port: number) {
     const url = await listen();
-    server.on('request', await roomsOnRedis(port, url));
+    server.on('request', await roomsOnRedis(port, url, work));
     return url;
   },
 
