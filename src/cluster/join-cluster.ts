@@ -127,6 +127,7 @@ export class Cluster {
       members: () => this.#exchange.members,
       graceEndOf: (member) => this.#list.runs.graceEndOf(member),
       publish: (batch) => this.#exchange.publish({ ...batch, origin: CONTROL }),
+      spread: () => this.#exchange.spread(),
       onView: () => this.#list.onControl(this.control),
       judge: () => this.#exchange.onDecided([]),
       isSeed: (peer) => node.bootstrap.explain().seeds.some(({ id }) => id === peer),

@@ -251,10 +251,12 @@ class StoredController implements Controller {
 
   async deny(node: string): Promise<void> {
     await this.#used().verdicts.deny(node);
+    await this.#running?.host.spread?.();
   }
 
   async remove(node: string): Promise<void> {
     await this.#used().verdicts.remove(node);
+    await this.#running?.host.spread?.();
   }
 
   async newEpoch(): Promise<number> {

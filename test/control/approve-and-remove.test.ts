@@ -27,6 +27,22 @@ describe("an operator's decisions about members", () => {
     }),
   );
 
+  for (const verb of ['deny', 'remove'] as const)
+    it(
+      `have reached the members when ${verb} resolves, so the controller may crash`,
+      controlled(async (world) => {
+        const first = world.controller();
+        await world.begin({ control: first });
+        for (const name of ['b', 'c']) await world.join(name, ['a']);
+        const { id } = await world.group.get('b').register({ data: 1 });
+        await world.until(['c'], (cluster) => cluster.get(id) !== undefined);
+        await first[verb](world.group.get('b').id);
+        world.group.kill('a');
+        await world.runtime.sleep(10_000);
+        expect(world.clusters(['c'])[0]?.get(id)).to.equal(undefined);
+      }),
+    );
+
   it(
     'take the entities of a removed member out of finds, although it keeps running',
     controlled(async (world) => {

@@ -47,6 +47,7 @@ export interface AdmissionsDeps {
   /** As `Runs.graceEndOf`. */
   readonly graceEndOf: (member: Member) => number | undefined;
   readonly publish: (batch: Omit<Batch, 'origin'>) => void;
+  readonly spread: () => Promise<void>;
   /** Changes fields of this node's contact. */
   readonly describe: (fields: object) => void;
   /** Whether any seed has answered, even with a refusal. */
@@ -239,6 +240,7 @@ export class Admissions {
       isCutOff: () => members().isCutOff,
       whyOutside: this.#deps.whyOutside,
       publish,
+      spread: this.#deps.spread,
       report: (health, cause) => this.#report(health, cause),
     };
   }

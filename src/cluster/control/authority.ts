@@ -51,6 +51,8 @@ export interface AuthorityHost {
   whyOutside?(): string | undefined;
   /** Publishes rows of decisions to all members. All controllers publish the same rows. */
   publish(batch: Omit<Batch, 'origin'>): void;
+  /** Resolves when the connected members have what was published, or after a second. */
+  spread?(): Promise<void>;
   /** Tells all members the state of the control plane. `undefined`: this node's controller is not in use. */
   report(health: ControlHealth | undefined, cause?: string): void;
 }

@@ -5,7 +5,9 @@ import type { Contact } from '../../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost, SessionEnd, Staleness } from '../../base/contracts/extension.js';
 import type { ErrorCode } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { AbortScope } from '../../base/runtime/abort.js';
 import { Alarms } from '../../base/runtime/alarms.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Gate } from '../control/gate.js';
@@ -31,6 +33,7 @@ import { TAKES_OFFERS, UpdateOffers } from './update-offers.js';
 
 /** How long a leaving member tries to hand its last rows to another one. */
 const LAST_ROWS_MS = 500;
+const SPREAD_MS = 1_000;
 
 export interface ExchangeDeps extends ResponderOptions {
   /** The contact of this node, with its roles and tags. */
@@ -241,9 +244,20 @@ export class Exchange implements Extension {
     const grace = this.graceMs ?? this.runs.graces.get(id)?.ms;
     const fields = grace ? { grace } : stays && { stays };
     this.members.leave(fields ? EncodedContact.from({ ...contact, ...fields }) : undefined);
-    const notified = this.host.peers().filter(({ id }) => this.#isLiving(id));
-    await Promise.all(notified.map((peer) => this.outbox.send(peer.id)));
+    await this.#notifyPeers();
     await this.stop();
+  }
+
+  /** Sends the news now, so that it outlives this process. Gives up on the members that do not respond in time. */
+  async spread(): Promise<void> {
+    const late = new AbortScope();
+    await Promise.race([this.#notifyPeers(), sleep(this.host.runtime, SPREAD_MS, late)]);
+    late.abort(undefined);
+  }
+
+  #notifyPeers(): Promise<unknown> {
+    const notified = this.host.peers().filter(({ id }) => this.#isLiving(id));
+    return Promise.all(notified.map((peer) => this.outbox.send(peer.id)));
   }
 
   /** Hands over an agent's last rows and tombstones, which may not fit into its last message. */
