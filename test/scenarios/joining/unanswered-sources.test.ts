@@ -55,7 +55,10 @@ describe('a node with expect: 1', () => {
     'has no such name': () => new ScriptedSource().fail('DNS_NOT_FOUND'),
     'has no records': () => new ScriptedSource().fail('DNS_NO_RECORDS'),
     'is a missing file': () =>
-      once({ seeds: [], faults: [new DisgoverError('SEED_FILE_UNREADABLE', 'ENOENT')] }),
+      once({
+        seeds: [],
+        faults: [new DisgoverError('SEED_FILE_UNREADABLE', 'ENOENT', { cause: { code: 'ENOENT' } })],
+      }),
     'ends without a list': () => once(),
   };
 
@@ -71,6 +74,14 @@ describe('a node with expect: 1', () => {
       const node = await startWith(nodes, once({ seeds: [addressOf('new')], faults }, { seeds: [], faults }));
       expect(node.state).to.equal('joining');
     }));
+
+  for (const code of ['SEED_FILE_UNREADABLE', 'BAD_JSON'] as const)
+    it(`waits if its file exists, but fails with ${code}`, () =>
+      new SimulatedGroup().run(async (nodes) => {
+        const faults = [new DisgoverError(code, 'half written')];
+        const node = await startWith(nodes, once({ seeds: [], faults }, { seeds: [], faults }));
+        expect(node.state).to.equal('joining');
+      }));
 
   it('stays alone if its source fails after it has answered', () =>
     new SimulatedGroup().run(async (nodes) => {

@@ -25,6 +25,8 @@ const LIST_INCOMPLETE: ReadonlySet<FaultCode> = new Set([
   'DNS_UNREACHABLE',
   'DNS_BAD_ANSWER',
 ]);
+/** With these errors and no seed, the whole list could not be read. */
+const LIST_UNREADABLE: ReadonlySet<FaultCode> = new Set(['SEED_FILE_UNREADABLE', 'BAD_JSON', 'BAD_ENCODING']);
 
 export interface SourceWatchDeps {
   readonly source: BootstrapSource;
@@ -126,7 +128,10 @@ export class SourceWatch {
     this.fault = undefined;
     this.seedCount = targets.length;
     this.updatedAt = context.runtime.now();
-    if (!faults.some(({ fault }) => LIST_INCOMPLETE.has(fault))) this.#onAnswer();
+    const hidesSeeds = ({ fault, cause }: DisgoverError) =>
+      LIST_INCOMPLETE.has(fault) ||
+      (targets.length === 0 && LIST_UNREADABLE.has(fault) && Object(cause).code !== 'ENOENT');
+    if (!faults.some(hidesSeeds)) this.#onAnswer();
     for (const fault of faults) onFault(this, fault);
     onSeeds(this, targets);
   }
