@@ -318,7 +318,8 @@ export class Puts {
     if (winner && isReturning && !held.isStandby) throw superseded(this.#rivals.hostOf(winner));
     if (winner) throw conflictWith(winner.contact.contact);
     const replacesRecord = before && !before.isLapsed && !sharing && before.handle !== held?.handle;
-    if (replacesRecord || ended.length > 0) this.#dropIfAbandoned(checked, options);
+    const outranksStandby = !isStandby && this.#rivals.all(id).some(({ state }) => state?.isStandby);
+    if (replacesRecord || ended.length > 0 || outranksStandby) this.#dropIfAbandoned(checked, options);
     const tombstones = this.#rivals.tombstonesFor(ended, before !== undefined);
     if (tombstones.length > 0 || (ended.length > 0 && (!before || before.isStandby)))
       this.#preconditions.checkAdmitted();

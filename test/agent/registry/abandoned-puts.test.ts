@@ -65,14 +65,15 @@ describe('a first put with a lease whose client has given up', () => {
       );
   }
 
-  it(
-    'replaces no standby',
-    story(async (told) => {
-      const renew = await startPredecessor(told, 3_000, { standby: true });
-      expect(outcome(await register(told.a, successor, 1_000))).to.equal(DROPPED);
-      expect(await renew()).to.equal(200);
-    }),
-  );
+  for (const at of ['a', 'b'] as const)
+    it(
+      `at ${at} takes the name from no standby`,
+      story(async (told) => {
+        const renew = await startPredecessor(told, 3_000, { standby: true });
+        expect(outcome(await register(told[at], successor, 1_000))).to.equal(DROPPED);
+        expect([await renew(), told.c.cluster.get({ name: 'api' })?.data]).to.eql([200, 'old']);
+      }),
+    );
 
   for (const [when, probeMs, pauseMs] of [
     ['now responds at once', 0, 0],
