@@ -30,6 +30,8 @@ export class AgentMachines {
   readonly machines: Machine[] = [];
   /** Targets of TCP checks that refuse connections. */
   readonly failing = new Set<string>();
+  /** The reason with which those fail. */
+  failure = 'ECONNREFUSED';
   /** The time that a check takes. */
   probeMs = 0;
   /** The same for single targets. */
@@ -222,7 +224,7 @@ export class Machine {
         const { runtime, probeMsOf, failing } = this.#world;
         const probeMs = probeMsOf.get(tcp) ?? this.#world.probeMs;
         if (probeMs > 0) await runtime.sleep(probeMs);
-        return failing.has(tcp) ? { status: 'critical', reason: 'ECONNREFUSED' } : undefined;
+        return failing.has(tcp) ? { status: 'critical', reason: this.#world.failure } : undefined;
       },
       serveHttp: async (deps) => {
         const own = { permits: new Permits(() => limits.http) };

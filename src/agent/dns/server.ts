@@ -9,6 +9,7 @@ import { limits } from '../../base/limits.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import { endpointOf } from '../../resolve/endpoint.js';
 import type { AgentDeps } from '../deps.js';
+import { maxOpenFiles } from '../metrics/process-metrics.js';
 import { Clients } from './clients.js';
 import { serveConnection } from './connection.js';
 import { type DnsAddress, type DnsOptions, settingsOf } from './options.js';
@@ -108,7 +109,8 @@ async function listen(at: DnsAddress, handlers: Handlers, tries = FREE_PORT_TRIE
   if (!Number.isInteger(at.port) || at.port < 0 || at.port > 65_535)
     throw new DisgoverError('BAD_PORT', `dns.port: integer 0..65535, got ${shown(at.port)}`);
   const tcp = createServer({ allowHalfOpen: true, noDelay: true }, handlers.onConnection);
-  tcp.maxConnections = limits.dns.connections;
+  // With few descriptors, most of those that HTTP leaves must remain for peers and checks.
+  tcp.maxConnections = Math.min(limits.dns.connections, Math.ceil((maxOpenFiles() ?? Infinity) / 8));
   let udp: UdpSocket | undefined;
   const close = () => {
     tcp.close();

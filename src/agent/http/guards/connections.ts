@@ -57,7 +57,7 @@ export class Connections {
       // Node.js does not close the answers that are queued behind another one. They would keep their permits.
       for (const outgoing of unanswered) if (outgoing.socket === null) outgoing.destroy().emit('close');
     });
-    return this.#all.size - this.#admitted > MAX_REFUSED ? refusal : undefined;
+    return this.#all.size - this.#admitted > Math.min(MAX_REFUSED, this.#maxFiles / 8) ? refusal : undefined;
   }
 
   /** The requests of a connection arrive at another socket, which wraps it. */

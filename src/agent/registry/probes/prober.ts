@@ -1,5 +1,7 @@
 // Runs the probes of an agent under its policy.
 
+import { AbortScope } from '../../../base/runtime/abort.js';
+import { sleep } from '../../../base/runtime/sleep.js';
 import type { Health } from '../../../cluster/directory/row-state.js';
 import type { Runtime } from '../../../index.js';
 import type { Check } from '../check.js';
@@ -11,6 +13,9 @@ const TIMEOUT_SECONDS = 2;
 const FIRST_PROBE_MS = 5_000;
 /** A timeout that comes this late shows a pause of the agent, in which it could not read the answer. */
 const LATE_MS = 250;
+/** The end of the reason if the agent itself has no file descriptor left, which says nothing about the service. */
+const OWN_FAILURE = /: E[MN]FILE$/;
+const OWN_FAILURE_PAUSE_MS = 1_000;
 
 export interface ProberDeps {
   readonly runtime: Runtime;
@@ -44,16 +49,26 @@ export class Prober {
     const refusalOf = (address: string) => policy.refusalOf(address, remote);
     const running = new Set<() => void>();
     const attempt = () => probe(check, { runtime, timeoutMs, refusalOf, running });
+    const ended = new AbortScope();
     const end = () => {
       this.#running.delete(end);
+      ended.abort(undefined);
       for (const giveUp of running) giveUp();
     };
     this.#running.add(end);
     const lateAt = runtime.now() + timeoutMs + LATE_MS;
-    const result = attempt().then((found) =>
-      found?.status === 'critical' && runtime.now() > lateAt && this.#running.has(end) ? attempt() : found,
-    );
-    return { result: result.finally(end), end };
+    const run = async () => {
+      let found = await attempt();
+      if (found?.status === 'critical' && runtime.now() > lateAt && this.#running.has(end))
+        found = await attempt();
+      // The check keeps its last result meanwhile. A new one has none, and its client waits.
+      while (maxMs === Infinity && OWN_FAILURE.test(found?.reason ?? '') && this.#running.has(end)) {
+        await sleep(runtime, OWN_FAILURE_PAUSE_MS, ended);
+        if (this.#running.has(end)) found = await attempt();
+      }
+      return found;
+    };
+    return { result: run().finally(end), end };
   }
 
   /** Ends the probes under way. */
