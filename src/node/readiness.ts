@@ -14,10 +14,18 @@ export function readinessOf(engine: Engine, isClosed: boolean): Readiness {
     : {
         joining: whyJoining(engine),
         belowQuorum: engine.groupSize.checkQuorum(),
-        young: engine.self.isClientOnly ? engine.books?.whyGroupIsYoung() : engine.ledger?.whyYoung(),
+        young: engine.self.isClientOnly ? engine.books?.whyGroupIsYoung() : whyYoung(engine),
       };
   const reasons = Object.entries(messages).flatMap(([name, message]) => (message ? { name, message } : []));
   return { isReady: reasons.length === 0, reasons } as Readiness;
+}
+
+function whyYoung({ ledger, reachability, routing }: Engine): string | undefined {
+  if (ledger?.isYoung !== false) return ledger?.whyYoung();
+  const isUnchecked = reachability?.isUndiallable || (reachability?.awaitsCheck && routing.size > 0);
+  return isUnchecked
+    ? 'no peer can connect to this node so far: check the firewall and its advertised address'
+    : undefined;
 }
 
 function whyJoining({ routing, bootstrap, quorum, groupSize, options }: Engine): string | undefined {

@@ -19,6 +19,7 @@ import type { KademliaDeps } from '../deps.js';
 export interface OwnPortDeps
   extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'client' | 'routing'> {
   readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
+  readonly reachability: { readonly awaitsCheck: boolean };
   readonly bootstrap: { isSeedNode(node: EncodedContact): boolean };
 }
 
@@ -36,7 +37,7 @@ export class OwnPort {
   }
 
   get report(): PortReport | undefined {
-    if (this.#check !== undefined) return 'unchecked';
+    if (this.#check !== undefined || this.#deps.reachability.awaitsCheck) return 'unchecked';
     return this.#mayReport && this.wasDialled ? 'open' : undefined;
   }
 
@@ -63,7 +64,7 @@ export class OwnPort {
    */
   askForCheck(nodes: readonly EncodedContact[]): Promise<void> | undefined {
     const { options, self, alarms, client, routing, roundTrip, bootstrap } = this.#deps;
-    if (nodes.length <= options.k || !this.#mayReport || this.report !== undefined) return undefined;
+    if (nodes.length <= options.k || !this.#mayReport || this.wasDialled) return undefined;
     const witness = closestOf(self.contact.key, nodes, options.k).find(
       (node) => routing.get(node.id) === undefined && !bootstrap.isSeedNode(node),
     );

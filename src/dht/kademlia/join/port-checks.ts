@@ -7,6 +7,7 @@
 // address, and only until a request to the peer fails. So a lie lists at most another port of the liar's own machine.
 
 import type { TransportInfo } from '../../../base/contracts/transport.js';
+import { evidenceOf } from '../../../base/evidence.js';
 import { equalBytes } from '../../../base/id/bytes.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -29,7 +30,7 @@ const FAILED_CHECK_MS = 120_000;
 
 export class PortChecks {
   readonly #deps: PortChecksDeps;
-  /** When a dial has last failed to a peer whose own link proves its port. */
+  /** When a dial has last failed to a connected peer that stays in the table. */
   readonly #refutedAt = new WeakMap<Session, number>();
   #portsCheckedAt: number;
 
@@ -52,7 +53,12 @@ export class PortChecks {
   }
 
   onSession(session: Session): void {
-    if (this.#deps.liveness.isSilentStranger(session.peer as EncodedContact)) this.#doubtLink(session);
+    const { liveness, routing } = this.#deps;
+    const peer = session.peer as EncodedContact;
+    // Any other peer is dialled before it enters the table.
+    const isKnown = session.reachedAt.length > 0 || routing.has(peer);
+    if (session.portReport === 'unchecked' && session.isAddressProved && isKnown) this.#check(session);
+    else if (liveness.isSilentStranger(peer)) this.#doubtLink(session);
   }
 
   onDialFailed(node: EncodedContact): void {
@@ -65,10 +71,14 @@ export class PortChecks {
    * in. Our dial may also have begun during a partition, so only a second failure counts.
    */
   #doubtLink(session: Session): void {
+    if (!session.isDialled && session.reachedAt.length > 0) this.#check(session);
+  }
+
+  #check(session: Session): void {
     const { options, client } = this.#deps;
-    if (session.isDialled || session.reachedAt.length === 0) return;
-    client.visit(session.peer as EncodedContact).catch(({ code }) => {
-      if (code === 'ERR_DIAL_FAILED') this.#refutedAt.set(session, options.runtime.now());
+    client.visit(session.peer as EncodedContact).catch((error) => {
+      if (['silent', 'exited'].includes(evidenceOf(error)))
+        this.#refutedAt.set(session, options.runtime.now());
     });
   }
 
@@ -78,8 +88,8 @@ export class PortChecks {
     const peer = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, peer.key)) return false;
     const since = options.runtime.now() - FAILED_CHECK_MS;
-    if (session.reachedAt.length > 0) return (this.#refutedAt.get(session) ?? -Infinity) >= since;
-    return routing.couldAdd(peer) && routing.isLostSince(peer, since);
+    if ((this.#refutedAt.get(session) ?? -Infinity) >= since) return true;
+    return session.reachedAt.length === 0 && routing.couldAdd(peer) && routing.isLostSince(peer, since);
   }
 
   onTick(): void {

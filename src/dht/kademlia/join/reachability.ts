@@ -27,9 +27,12 @@ export interface ReachabilityDeps
 const DIAL_BACK_MS = limits.handshakeMs + limits.requestFirstMs;
 /** After a partition, peers still say that their last dial has failed. They try again within about a minute. */
 const BLOCKED_MS = 75_000;
+/** A node that nobody can dial has learnt that by then. A peer of release 0.8.0 may see no need to dial. */
+const FIRST_CHECK_MS = 30_000;
 
 export class Reachability {
   readonly #deps: ReachabilityDeps;
+  readonly #listensSince: number;
   #status: 'unknown' | 'dialled' | 'undiallable' = 'unknown';
   #dialledAt = Number.NEGATIVE_INFINITY;
   /** The peers that have failed to dial this node since one last succeeded. */
@@ -37,6 +40,14 @@ export class Reachability {
 
   constructor(deps: ReachabilityDeps) {
     this.#deps = deps;
+    this.#listensSince = deps.options.runtime.now();
+  }
+
+  /** At the proved level, a deploy relies on each new node as a part of the quorum. So that node asks its peers to dial it. */
+  get awaitsCheck(): boolean {
+    const { maxLeaseMs, runtime } = this.#deps.options;
+    const isNew = runtime.now() < this.#listensSince + FIRST_CHECK_MS;
+    return maxLeaseMs !== undefined && this.#status === 'unknown' && isNew;
   }
 
   get isUndiallable(): boolean {
