@@ -179,6 +179,7 @@ export class Engine extends WithOptions {
   ownPort: ServingParts['ownPort'] | undefined;
   portChecks: ServingParts['portChecks'] | undefined;
   reachability: ServingParts['reachability'] | undefined;
+  lostLinks: ServingParts['lostLinks'] | undefined;
   merger: ServingParts['merger'] | undefined;
   replicaHooks: ServingParts['replicaHooks'] | undefined;
   relayHooks: ServingParts['relayHooks'] | undefined;

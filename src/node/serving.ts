@@ -18,6 +18,7 @@ import { Merger, type MergerDeps } from '../dht/kademlia/join/merger.js';
 import { OwnPort, type OwnPortDeps } from '../dht/kademlia/join/own-port.js';
 import { PortChecks, type PortChecksDeps } from '../dht/kademlia/join/port-checks.js';
 import { Reachability, type ReachabilityDeps } from '../dht/kademlia/join/reachability.js';
+import { LostLinks } from '../dht/kademlia/routing/lost-links.js';
 import { answerFindNode, type FindNodeDeps } from '../dht/requests/find-node.js';
 import type { ReceiveDeps } from '../net/rpc/receive.js';
 
@@ -37,6 +38,7 @@ export interface ServingParts {
   ownPort: OwnPort;
   portChecks: PortChecks;
   reachability: Reachability;
+  lostLinks: LostLinks;
   merger: Merger;
   answerFindNode: ReceiveDeps['answerFindNode'];
 }
@@ -62,6 +64,7 @@ export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<
   engine.ownPort = new OwnPort(engine);
   engine.portChecks = new PortChecks(engine);
   engine.reachability = new Reachability(engine);
+  engine.lostLinks = new LostLinks(engine);
   engine.merger = new Merger(engine);
   engine.takeoverVotes = new TakeoverVotes(engine);
   engine.reservations = new Reservations(engine);

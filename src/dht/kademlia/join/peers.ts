@@ -26,6 +26,7 @@ import type { Bridges } from '../bridges/bridges.js';
 import type { ReplicaHooks } from '../hooks.js';
 import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
+import type { LostLinks } from '../routing/lost-links.js';
 import type { Routing } from '../routing/routing.js';
 import type { SeedAnswer, SeedRequest } from './join.js';
 import type { Joiners } from './joiners.js';
@@ -79,7 +80,8 @@ export interface PeersDeps {
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
   readonly replicaHooks: ReplicaHooks | undefined;
-  /** These three are absent at a client-only node. */
+  /** These four are absent at a client-only node. */
+  readonly lostLinks: LostLinks | undefined;
   readonly ownPort: OwnPort | undefined;
   readonly joiners: Joiners | undefined;
   readonly portChecks: PortChecks | undefined;
@@ -137,7 +139,7 @@ export class Peers {
     // LINK_LOST means that no CLOSE message came: the peer was killed, or the network has failed.
     const isLinkLost = isProved && endedBy?.code === 'LINK_LOST';
     if (session.isGoodbye) this.#onGoodbye(session);
-    else if (isLinkLost) this.#deps.routing.checkLiveness(peer);
+    else if (isLinkLost) (this.#deps.lostLinks ?? this.#deps.routing).checkLiveness(peer);
     const mayHaveExited = session.isGoodbye || isLinkLost;
     if (session.hasProvedKey && mayHaveExited) void this.#resendReplicasToSuccessors(peer);
   }
