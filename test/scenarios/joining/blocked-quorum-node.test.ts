@@ -6,9 +6,9 @@ import { backlogged, hostAttested } from '../../support/unattested.js';
 
 const HOSTS = ['a', 'b', 'c'];
 
-async function restart(group: SimulatedGroup, { isBlocked = false, downMs = 0 }) {
-  const start = (host: string, blocks = false) =>
-    group.start(host, HOSTS, { transport: backlogged(hostAttested(group.transportOf(host)), () => blocks) });
+async function restart(group: SimulatedGroup, { isBlocked = () => false as boolean, downMs = 0 }) {
+  const start = (host: string, blocks = () => false as boolean) =>
+    group.start(host, HOSTS, { transport: backlogged(hostAttested(group.transportOf(host)), blocks) });
   await Promise.all(HOSTS.map((host) => start(host)));
   await group.runtime.sleep(6_000);
   expect(group.all.map((node) => node.readiness().isReady)).to.deep.equal([true, true, true]);
@@ -22,12 +22,16 @@ describe('a restarted node with maxLeaseMs', () => {
   const proved = () => new SimulatedGroup(1, { quorum: 2, maxLeaseMs: 4_000 });
 
   for (const downMs of [0, 100, 20_000]) {
-    it(`is never ready if nobody can connect to it, after ${downMs} ms`, () =>
+    it(`is not ready while nobody can connect to it, after ${downMs} ms`, () =>
       proved().run(async (group) => {
-        const node = await restart(group, { isBlocked: true, downMs });
+        let isBlocked = true;
+        const node = await restart(group, { isBlocked: () => isBlocked, downMs });
         for (let seconds = 0; seconds < 120; seconds++, await group.runtime.sleep(1_000))
           expect(node.readiness().isReady, `after ${seconds} s`).to.equal(false);
         expect(node.readiness().reasons.at(-1)?.message).to.include('firewall');
+        isBlocked = false;
+        await group.runtime.sleep(90_000);
+        expect(node.readiness().reasons).to.deep.equal([]);
       }));
 
     it(`is ready as soon as it is old if they can, after ${downMs} ms`, () =>

@@ -19,7 +19,7 @@ import type { KademliaDeps } from '../deps.js';
 export interface OwnPortDeps
   extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'client' | 'routing'> {
   readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
-  readonly reachability: { readonly awaitsCheck: boolean };
+  readonly reachability: { readonly awaitsCheck: boolean; readonly isUndiallable: boolean };
   readonly bootstrap: { isSeedNode(node: EncodedContact): boolean };
 }
 
@@ -37,7 +37,8 @@ export class OwnPort {
   }
 
   get report(): PortReport | undefined {
-    if (this.#check !== undefined || this.#deps.reachability.awaitsCheck) return 'unchecked';
+    const { awaitsCheck, isUndiallable } = this.#deps.reachability;
+    if (this.#check !== undefined || awaitsCheck || isUndiallable) return 'unchecked';
     return this.#mayReport && this.wasDialled ? 'open' : undefined;
   }
 
@@ -51,6 +52,14 @@ export class OwnPort {
     if (this.#deps.bootstrap.isSeedNode(peer)) return;
     this.#dialledAt = this.#deps.options.runtime.now();
     this.#check?.resolve();
+  }
+
+  /**
+   * A peer that dials us as its seed does not say at which address, and need not dial again. So if we still count as
+   * undiallable, a visit asks it for a check.
+   */
+  onAccepted(peer: EncodedContact): void {
+    if (this.#deps.reachability.isUndiallable) this.#deps.client.visit(peer).catch(() => {});
   }
 
   /** A peer has failed to connect to our address. */

@@ -107,6 +107,8 @@ export class Peers {
     else if (!session.isDialled) this.#offerToTable(session);
     this.#deps.joiners?.onHandshakeEnded(session);
     this.#deps.portChecks?.onSession(session);
+    if (!session.isDialled && session.isAddressProved)
+      this.#deps.ownPort?.onAccepted(session.peer as EncodedContact);
   }
 
   /**

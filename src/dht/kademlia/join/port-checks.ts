@@ -30,8 +30,8 @@ const FAILED_CHECK_MS = 120_000;
 
 export class PortChecks {
   readonly #deps: PortChecksDeps;
-  /** When a dial has last failed to a connected peer that stays in the table. */
-  readonly #refutedAt = new WeakMap<Session, number>();
+  /** The sessions of peers that stay in the table, although our last dial to them has failed. */
+  readonly #unreached = new WeakSet<Session>();
   #portsCheckedAt: number;
 
   constructor(deps: PortChecksDeps) {
@@ -75,11 +75,10 @@ export class PortChecks {
   }
 
   #check(session: Session): void {
-    const { options, client } = this.#deps;
-    client.visit(session.peer as EncodedContact).catch((error) => {
-      if (['silent', 'exited'].includes(evidenceOf(error)))
-        this.#refutedAt.set(session, options.runtime.now());
-    });
+    this.#deps.client.visit(session.peer as EncodedContact).then(
+      () => this.#unreached.delete(session),
+      (error) => ['silent', 'exited'].includes(evidenceOf(error)) && this.#unreached.add(session),
+    );
   }
 
   /** Whether the peer is looking up its own key, and we have lately failed to reach it at its address. */
@@ -88,11 +87,12 @@ export class PortChecks {
     const peer = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, peer.key)) return false;
     const since = options.runtime.now() - FAILED_CHECK_MS;
-    if ((this.#refutedAt.get(session) ?? -Infinity) >= since) return true;
+    if (this.#unreached.has(session)) return true;
     return session.reachedAt.length === 0 && routing.couldAdd(peer) && routing.isLostSince(peer, since);
   }
 
   onTick(): void {
+    for (const session of this.#deps.pool.open()) if (this.#unreached.has(session)) this.#check(session);
     this.#checkPortsIfDue();
     this.#renewExpiringAddresses();
   }
