@@ -126,9 +126,19 @@ export class Book {
     return receipt && !hasFailed ? receipt.receivedAt + this.terms.maxLeaseMs - receipt.listenedMs : Infinity;
   }
 
+  /** For how long a quorum has been old enough. Infinite unless it is known to be. */
+  get maturityMs(): number {
+    const ms = this.#deps.elapsed.now() - this.#timeOfQuorum((keeper) => this.#oldAt(keeper));
+    return ms >= 0 ? ms : Infinity;
+  }
+
   #msUntilQuorum(timeOf: (keeper: Keeper) => number): number {
+    return Math.max(0, this.#timeOfQuorum(timeOf) - this.#deps.elapsed.now());
+  }
+
+  #timeOfQuorum(timeOf: (keeper: Keeper) => number): number {
     const times = this.#keepers.all.map(timeOf).sort((a, b) => (a < b ? -1 : 1));
-    return Math.max(0, (times[this.terms.quorum - 1] ?? Infinity) - this.#deps.elapsed.now());
+    return times[this.terms.quorum - 1] ?? Infinity;
   }
 
   /** How long ago another book has expired, as far as the nodes have said when they discarded it. */

@@ -6,8 +6,8 @@
 // Rivals race for the pledges, and the one that gets a quorum wins. The others give theirs back at once, so they hold up nobody.
 // They ask again after a random pause that grows, or when the refusals end, if that is sooner.
 //
-// When a book has just expired, a new process lets the others go first. It may be the former owner in a crash loop, and each of its short
-// turns would cost another lease without an owner.
+// When a book has just expired, or the nodes have just come of age, a new process lets the others go first. It may be in a crash loop,
+// and each of its short turns would cost another lease without an owner.
 
 import type { Abortable } from '../../../../base/runtime/abort.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
@@ -33,6 +33,7 @@ const HEAD_START_PAUSES = 3;
 export class PledgeWait {
   readonly #deps: PledgeWaitDeps;
   readonly #pledge: Pledge;
+  readonly #startedAt: number;
   #backoff: SplitBackoff;
   /** When to vote on the takeover from the owner with this stamp. */
   #vote: { readonly stamp: number; at: number } | undefined;
@@ -42,6 +43,7 @@ export class PledgeWait {
   constructor(deps: PledgeWaitDeps, pledge: Pledge) {
     this.#deps = deps;
     this.#pledge = pledge;
+    this.#startedAt = deps.options.runtime.now();
     this.#backoff = new SplitBackoff(deps);
   }
 
@@ -129,7 +131,11 @@ export class PledgeWait {
   }
 
   get #headStartLeftMs(): number {
-    return this.#headStartMs - this.#pledge.book.msSinceExpiry;
+    const { msSinceExpiry, maturityMs } = this.#pledge.book;
+    const waitedMs = this.#deps.options.runtime.now() - this.#startedAt;
+    // The hosts of a group that starts are all new. They have waited for the nodes, and must get equal shares.
+    const isLatecomer = waitedMs - maturityMs < this.#headStartMs;
+    return this.#headStartMs - Math.min(msSinceExpiry, isLatecomer ? maturityMs : Infinity);
   }
 
   /** What this process grants the other claimants. */
