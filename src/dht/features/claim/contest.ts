@@ -20,7 +20,7 @@ import { OwnerSearch, type OwnerSearchDeps } from './owner-search.js';
 import { ownerTextOf } from './owner-text.js';
 import type { Ownerships } from './ownerships.js';
 import type { Pledge } from './pledges/pledge.js';
-import { PledgeWait, type PledgeWaitDeps } from './pledges/pledge-wait.js';
+import { PLEDGES_WAIT_MS, PledgeWait, type PledgeWaitDeps } from './pledges/pledge-wait.js';
 import {
   type AfterFind,
   afterFind,
@@ -431,12 +431,7 @@ export class Contest {
     }
     const startedAt = this.#now;
     if (this.keeps === 'none') this.keeps = 'own';
-    const outcome = await this.#shared.ballots.run(this.#contact.id, dead, this.#signal, () => {
-      this.keeps = 'all';
-      // The first requests for pledges leave together with those for votes, and so cost no round trip. Later ones have rivals,
-      // which they must not hold up for as long as a ballot can take.
-      if (doAllPledge && this.pledge?.hasAsked === false && !this.#signal.aborted) this.pledge.ask();
-    });
+    const outcome = await this.#askVoters(dead);
     const tookMs = this.#now - startedAt;
     // A split vote says nothing new about the owner. Nor does a granted one, until the pledges have been asked for.
     const mayTrustVoters = this.#backoff.splits < SPLITS_WITHOUT_FIND;
@@ -451,6 +446,20 @@ export class Contest {
     if (tookMs >= times.reservedMs) return RETRY_AT_ONCE;
     const voteAgain = () => this.#voteAgain(dead);
     return { type: 'win', dead, holders: outcome.holders, ballotStartedAt: startedAt, voteAgain };
+  }
+
+  /** A claimant holds up its rivals with the pledges that it has asked for. So it gives them back if its ballot is slow. */
+  #askVoters(dead: DeadOwner): BallotOutcome | Promise<BallotOutcome> {
+    const { groupTerms, alarms } = this.#deps;
+    const { pledge } = this;
+    const ballot = this.#shared.ballots.run(this.#contact.id, dead, this.#signal, () => {
+      this.keeps = 'all';
+      // The first requests for pledges leave together with those for votes, and so cost no round trip. Later ones have rivals.
+      if (groupTerms?.doAllPledge && pledge?.hasAsked === false && !this.#signal.aborted) pledge.ask();
+    });
+    if (pledge === undefined || !(ballot instanceof Promise)) return ballot;
+    const alarm = alarms.after(PLEDGES_WAIT_MS, () => pledge.stopAsking());
+    return ballot.finally(() => alarm.cancel());
   }
 
   /**

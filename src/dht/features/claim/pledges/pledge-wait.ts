@@ -22,7 +22,7 @@ export interface PledgeWaitDeps extends SplitBackoffDeps {
 }
 
 /** A won ballot waits this long for pledges. The rest of its reservations' time is for the announce. */
-const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
+export const PLEDGES_WAIT_MS = 0.4 * times.reservedMs;
 /** Claimants spread their ballots over this many round trips, since they all learn the same time. */
 const SPREAD_ROUND_TRIPS = 8;
 /** When the nodes come of age, each claim waits for a random part of this, so that the names go to different hosts. */
@@ -54,8 +54,11 @@ export class PledgeWait {
   async timeToVote(owner: HostCopy, silentSince: number, signal: Abortable): Promise<number | undefined> {
     const { stamp, leaseMs = 0 } = owner;
     if (this.#vote?.stamp === stamp) return this.#vote.at;
-    const refusalMs = await this.#askForRefusalMs(signal);
     const { options, roundTrip } = this.#deps;
+    // Even a question may get the pledges. So a new process asks none before its turn, if it can tell when that is.
+    const turnAt = (owner.seenAt ?? Number.NEGATIVE_INFINITY) + leaseMs + this.#headStartMs;
+    if (this.#headStartMs > 0 && options.runtime.now() < turnAt) return turnAt;
+    const refusalMs = await this.#askForRefusalMs(signal);
     const now = options.runtime.now();
     this.#vote = { stamp, at: now };
     this.#ownersLeaseEnd = silentSince + leaseMs + roundTrip.pauseMs;
