@@ -18,6 +18,22 @@ async function restart(group: SimulatedGroup, { isBlocked = () => false as boole
   return start('c', isBlocked);
 }
 
+describe('nodes with maxLeaseMs that start together', () => {
+  for (const gapMs of [0, 5, 20, 100, 1_000])
+    it(`are all ready as soon as they are old, if they start ${gapMs} ms apart`, async () => {
+      for (const seed of [1, 2, 3, 4, 5, 6])
+        await new SimulatedGroup(seed, { quorum: 2, maxLeaseMs: 4_000, expect: 3 }).run(async (group) => {
+          const start = async (host: string, i: number) => {
+            await group.runtime.sleep(i * gapMs);
+            await group.start(host, HOSTS, { transport: hostAttested(group.transportOf(host)) });
+          };
+          await Promise.all(HOSTS.map(start));
+          await group.runtime.sleep(4_500);
+          expect(group.all.flatMap((node) => node.readiness().reasons)).to.deep.equal([]);
+        });
+    });
+});
+
 describe('a restarted node with maxLeaseMs', () => {
   const proved = () => new SimulatedGroup(1, { quorum: 2, maxLeaseMs: 4_000 });
 

@@ -37,8 +37,7 @@ export class OwnPort {
   }
 
   get report(): PortReport | undefined {
-    const { awaitsCheck, isUndiallable } = this.#deps.reachability;
-    if (this.#check !== undefined || awaitsCheck || isUndiallable) return 'unchecked';
+    if (this.#check !== undefined || this.#needsCheck) return 'unchecked';
     return this.#mayReport && this.wasDialled ? 'open' : undefined;
   }
 
@@ -55,11 +54,11 @@ export class OwnPort {
   }
 
   /**
-   * A peer that dials us as its seed does not say at which address, and need not dial again. So if we still count as
-   * undiallable, a visit asks it for a check.
+   * A peer that dials us as its seed does not say at which address, and need not dial again. So if we still need a
+   * check, a visit asks the peer for it.
    */
   onAccepted(peer: EncodedContact): void {
-    if (this.#deps.reachability.isUndiallable) this.#deps.client.visit(peer).catch(() => {});
+    if (this.#needsCheck) this.#deps.client.visit(peer).catch(() => {});
   }
 
   /** A peer has failed to connect to our address. */
@@ -87,6 +86,11 @@ export class OwnPort {
       alarm.cancel();
       this.#check = undefined;
     });
+  }
+
+  get #needsCheck(): boolean {
+    const { awaitsCheck, isUndiallable } = this.#deps.reachability;
+    return awaitsCheck || isUndiallable;
   }
 
   /** A dial shows that one address works, but not which. */

@@ -53,10 +53,10 @@ export class PortChecks {
   }
 
   onSession(session: Session): void {
-    const { liveness, routing } = this.#deps;
+    const { liveness, routing, pool } = this.#deps;
     const peer = session.peer as EncodedContact;
     // Any other peer is dialled before it enters the table.
-    const isKnown = session.reachedAt.length > 0 || routing.has(peer);
+    const isKnown = session.isVisit || session.reachedAt.length > 0 || routing.has(peer) || pool.getAt(peer) !== undefined;
     if (session.portReport === 'unchecked' && session.isAddressProved && isKnown) this.#check(session);
     else if (liveness.isSilentStranger(peer)) this.#doubtLink(session);
   }
