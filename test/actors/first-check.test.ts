@@ -58,6 +58,20 @@ for (const listen of [true, false]) {
       }),
     );
 
+    it(
+      'stays unready while the hosts that have failed to reach it are paused, but not for ever',
+      besideTwo(async (group) => {
+        const host = newHost(group, 'new');
+        host.findings = { a: false, b: false };
+        await group.runtime.sleep(10_000);
+        host.findings = {};
+        for (let i = 0; i < 15; i++, await group.runtime.sleep(1_000))
+          expect(host.reasons()).to.deep.equal(['unreachable']);
+        await group.runtime.sleep(MINUTE_MS);
+        expect(host.reasons()).to.deep.equal([]);
+      }),
+    );
+
     for (const b of [false, undefined])
       it(
         `is not ready while ${b === false ? 'two hosts fail' : 'one host fails'} to reach it, but keeps its actors`,

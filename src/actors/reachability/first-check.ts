@@ -21,6 +21,8 @@ const JOIN_POLL_MS = 100;
 const RETRY_MS = 1_000;
 /** The pause doubles before each of these, so they span eight and a half minutes. */
 const ROUNDS_WHILE_READY = 9;
+/** Witnesses that have kept failing may only be paused. Their verdict stands for this many rounds without one. */
+const ROUNDS_OF_VERDICT = 20;
 
 export class FirstCheck {
   readonly #deps: FirstCheckDeps;
@@ -54,6 +56,7 @@ export class FirstCheck {
     while (this.#phase === 'running' && !hasJoined()) await this.#sleep(JOIN_POLL_MS);
     if (!hasPeers()) this.#result = 'ready';
     let previous: 'failed' | 'no verdict' | undefined;
+    let standingRounds = 0;
     for (let roundsWhileReady = 0; this.#phase === 'running'; ) {
       const failures = await askRound(this.#deps);
       if (failures === 'reached') return;
@@ -62,8 +65,9 @@ export class FirstCheck {
       const isRepeated = outcome === previous;
       previous = outcome;
       if (outcome === 'failed') this.#result = 'unreachable';
-      else if (isRepeated) this.#result = 'ready';
+      else if (--standingRounds <= 0 && isRepeated) this.#result = 'ready';
       if (outcome === 'failed' && isRepeated) {
+        standingRounds = ROUNDS_OF_VERDICT;
         onFailing();
         await this.#sleep(probeMsOf(leaseMs));
       } else if (this.#result !== 'ready') await this.#sleep(RETRY_MS);
