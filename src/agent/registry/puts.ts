@@ -175,8 +175,9 @@ export class Puts {
       readSet ||
       withdrawing ||
       mayBeDropped;
+    const isFirstPut = options.handle !== undefined && isFirst(readHandle(options.handle));
     const { ended, ...registered } = await (mayWait
-      ? order.runProbed(id, checked.checks, probe, write)
+      ? order.runProbed(id, checked.checks, probe, write, isFirstPut)
       : order.run(id, write));
     if (ended.length > 0) await this.#rivals.dropped(ended);
     // The client's next put may go to another agent, which must find this one's elements at the holders.

@@ -25,7 +25,7 @@ import { meansOnlyTtlCheck } from './check-ids.js';
 import type { Report } from './check-state.js';
 import { addressedBy } from './clients.js';
 import { type DeleteOptions, Deletes } from './deletes.js';
-import { firstHandle, readHandle, writeHandle } from './handle.js';
+import { firstHandle, isFirst, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
 import { Parts } from './parts.js';
 import { Preconditions, type WriteOptions } from './preconditions.js';
@@ -275,8 +275,8 @@ export class Registry implements RowListener {
   }
 
   /** Renews the lease, and passes the TTL checks. Resolves to `undefined` if this agent has neither. */
-  renew(id: ContactId, options: WriteOptions = {}): Promise<Lease | undefined> {
-    return this.#order.run(id, async () => {
+  async renew(id: ContactId, options: WriteOptions = {}): Promise<Lease | undefined> {
+    const renew = async () => {
       const before = this.#preconditions.check(id, options);
       const to = before ? addressedBy(before, options.handle) : [];
       const client = to.findLast(leaseOf);
@@ -286,7 +286,9 @@ export class Registry implements RowListener {
       const record = await this.#records.apply(id, { type: 'renew', to });
       const renewed = record && clientsOf(record).find(({ handle }) => handle === client.handle);
       return renewed && leaseOf(renewed);
-    });
+    };
+    const hasRegistered = options.handle !== undefined && !isFirst(readHandle(options.handle));
+    return hasRegistered ? this.#order.runRenewal(id, renew) : this.#order.run(id, renew);
   }
 
   /**

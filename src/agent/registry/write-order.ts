@@ -13,6 +13,8 @@ const PATIENCE_MS = 500;
 interface Pending {
   readonly id: ContactId;
   readonly checks: readonly Check[];
+  /** Whether it is the first put of a process. */
+  readonly isFirstPut: boolean;
   /** Another write of the id has arrived. */
   readonly hurry: () => void;
 }
@@ -37,12 +39,20 @@ export class WriteOrder {
     return this.#queue(id, () => this.#deps.records.run(id, task));
   }
 
+  /** As `run`, for the renewal of a process that has registered. It overtakes a successor, and so lets its probes finish. */
+  runRenewal<Result>(id: ContactId, task: () => Promise<Result>): Promise<Result> {
+    const pending = [...this.#pending].filter((write) => write.id === id);
+    const mayOvertake = pending.length > 0 && pending.every(({ isFirstPut }) => isFirstPut);
+    return mayOvertake ? this.#deps.records.run(id, task) : this.run(id, task);
+  }
+
   /** As `run`, but the task first waits for `probe`, unless a later write would have to wait long. */
   async runProbed<Result>(
     id: ContactId,
     checks: readonly Check[],
     probe: () => Promise<unknown>,
     task: () => Promise<Result>,
+    isFirstPut = false,
   ): Promise<Result> {
     const { runtime, records } = this.#deps;
     const hurried = withResolvers();
@@ -55,7 +65,7 @@ export class WriteOrder {
       await Promise.race([probe(), hurried.promise]);
       return records.run(id, task);
     });
-    const pending = { id, checks, hurry };
+    const pending = { id, checks, isFirstPut, hurry };
     this.#pending.add(pending);
     try {
       return await result;

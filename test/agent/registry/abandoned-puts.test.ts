@@ -21,6 +21,20 @@ async function startPredecessor({ a, world, sleep }: Story, probeMs: number, fie
   return async () => outcome(await a.ask('POST', '/v1/names/api/renew', undefined, handle));
 }
 
+describe("a successor's first probe", () => {
+  it(
+    'is not cut short by a renewal of the previous process',
+    story(async (told) => {
+      const renew = await startPredecessor(told, 3_000);
+      told.world.failing.add(PORT);
+      const registering = register(told.a, successor);
+      await told.sleep(200);
+      expect(await renew()).to.equal(200);
+      expect((await registering).headers.get('x-disgover-health')).to.equal('critical');
+    }),
+  );
+});
+
 describe('a first put with a lease whose client has given up', () => {
   for (const at of ['a', 'b'] as const) {
     for (const [when, body, timeoutMs] of [

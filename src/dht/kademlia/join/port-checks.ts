@@ -56,7 +56,8 @@ export class PortChecks {
     const { liveness, routing, pool } = this.#deps;
     const peer = session.peer as EncodedContact;
     // Any other peer is dialled before it enters the table.
-    const isKnown = session.isVisit || session.reachedAt.length > 0 || routing.has(peer) || pool.getAt(peer) !== undefined;
+    const isKnown =
+      session.isVisit || session.reachedAt.length > 0 || routing.has(peer) || pool.getAt(peer) !== undefined;
     if (session.portReport === 'unchecked' && session.isAddressProved && isKnown) this.#check(session);
     else if (liveness.isSilentStranger(peer)) this.#doubtLink(session);
   }
