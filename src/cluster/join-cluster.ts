@@ -99,6 +99,7 @@ export class Cluster {
       findSet: setFinderOf(node, () => ['guest', 'refused'].includes(this.control.state)),
       store,
       onDecided: (ended) => {
+        this.#admissions.gate.onEnded(ended);
         this.#exchange.onDecided(ended);
         this.#admissions.onDecided();
       },

@@ -148,6 +148,10 @@ export class Decisions {
     return this.#nodes.get(node);
   }
 
+  isDenied(node: ContactId): boolean {
+    return this.#denials.has(idOfDenial(node));
+  }
+
   get denials(): Iterable<Denial> {
     return this.#denials.values();
   }

@@ -111,6 +111,11 @@ export class Gate {
     this.#trustedUntil.set(peer, this.#deps.now() + TRUST_MS);
   }
 
+  /** An operator's denial of these former members is newer than our trust in them. */
+  onEnded(nodes: readonly ContactId[]): void {
+    for (const node of nodes) if (this.#deps.decisions.isDenied(node)) this.#trustedUntil.delete(node);
+  }
+
   greeting(): Uint8Array {
     const { decisions, isController, isLed } = this.#deps;
     const system = this.#hasPass ? decisions.system : undefined;
