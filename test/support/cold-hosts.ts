@@ -71,6 +71,7 @@ export async function startCold({
   );
   const listening = new Set<string>();
   const looks = new Set<() => void>();
+  const ended = new AbortController();
   let listed = style === 'ready DNS' ? [] : names;
 
   function sourceOf(startedAt: number): BootstrapSource {
@@ -93,7 +94,7 @@ export async function startCold({
     if (!listening.has(witness) || !listed.includes(witness)) return undefined;
     if (!listed.includes(asker)) return 'unresolved';
     if (fault !== 'blocked url' || (asker !== wrong && witness !== wrong)) return true;
-    await runtime.sleep(probeMsOf(LEASE_MS));
+    await sleep(runtime, probeMsOf(LEASE_MS), ended.signal).catch(() => {});
     return asker === wrong ? false : undefined;
   }
 
@@ -140,6 +141,7 @@ export async function startCold({
       await runtime.sleep(LOOK_MS);
     }
     await Promise.all([...starts, ...nodes]);
+    ended.abort();
   });
   return [...hosts.values()];
 }
