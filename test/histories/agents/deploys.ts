@@ -107,7 +107,10 @@ export class Deploys {
     const wasTaken = [...listed].every((one) => this.#processes.some((other) => other.version === one));
     // A check that the previous process has too needs no first probe, so the response may be in time.
     const hasGivenUp = scene.now >= givesUpAt;
-    assert(!(status === 200 && wasTaken && hasGivenUp), `process ${version} has given up, but replaces ${[...listed]}`);
+    assert(
+      !(status === 200 && wasTaken && hasGivenUp),
+      `process ${version} has given up, but replaces ${[...listed]}`,
+    );
     this.#processes.push(process);
   }
 
