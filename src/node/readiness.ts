@@ -20,12 +20,8 @@ export function readinessOf(engine: Engine, isClosed: boolean): Readiness {
   return { isReady: reasons.length === 0, reasons } as Readiness;
 }
 
-function whyYoung({ ledger, reachability, routing }: Engine): string | undefined {
-  if (ledger?.isYoung !== false) return ledger?.whyYoung();
-  const isUnchecked = reachability?.isUndiallable || (reachability?.awaitsCheck && routing.size > 0);
-  return isUnchecked
-    ? 'no peer can connect to this node so far: check the firewall and its advertised address'
-    : undefined;
+function whyYoung({ ledger, reachability }: Engine): string | undefined {
+  return ledger?.isYoung === false ? reachability?.whyUnchecked : ledger?.whyYoung();
 }
 
 function whyJoining({ routing, bootstrap, quorum, groupSize, options }: Engine): string | undefined {

@@ -188,10 +188,9 @@ export class Bootstrap implements BootstrapView {
     const { runtime, expected } = this.#deps.options;
     const isInTable = this.#tableTest();
     const clockShiftMs = wallClock(runtime) - runtime.now();
-    const isUndiallable = this.#deps.reachability?.isUndiallable === true;
     return explain({
       join: this.#join,
-      isUndiallable,
+      whyUndiallable: this.#deps.reachability?.whyUndiallable,
       sources: this.#sources.all,
       expected,
       isInTable,

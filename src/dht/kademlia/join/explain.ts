@@ -11,7 +11,7 @@ export interface ExplainInput {
   readonly join: Join;
   readonly sources: readonly SourceWatch[];
   readonly expected: number | undefined;
-  readonly isUndiallable?: boolean;
+  readonly whyUndiallable?: string | undefined;
   readonly isInTable: JoinDeps['isInTable'];
   /** Add this to a time from `runtime.now()` to get Unix time in milliseconds. */
   readonly clockShiftMs: number;
@@ -19,8 +19,6 @@ export interface ExplainInput {
 
 export const REJECTED_HINT =
   'this node does not run alone, and starts no claims or actors, while a running seed rejects it. Correct the cause, or stop that seed';
-export const UNDIALLABLE_HINT =
-  'other nodes cannot connect to the address of this node, so they do not find it or its registrations: check the firewall and the option `advertise`';
 
 const NO_RESPONSE_HINT =
   'the seed accepts the connection but does not respond: check that it is a running node';
@@ -61,11 +59,11 @@ export function explain({
   join,
   sources,
   expected,
-  isUndiallable,
+  whyUndiallable,
   isInTable,
   clockShiftMs,
 }: ExplainInput): BootstrapReport {
-  const hint = isUndiallable ? UNDIALLABLE_HINT : joinHint(join, sources, expected);
+  const hint = whyUndiallable ?? joinHint(join, sources, expected);
   return {
     state: join.state,
     ...(hint !== undefined && { hint }),

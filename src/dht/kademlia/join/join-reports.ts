@@ -1,12 +1,11 @@
 // Tells the operator why a node has not joined, and which of its seeds and sources fail.
 
 import { DisgoverError, detailOf, type FaultCode } from '../../../base/errors.js';
-import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { JoinState } from '../../join-report.js';
 import { times } from '../../times.js';
 import type { KademliaDeps } from '../deps.js';
 import { addressOfSeed, DeadSeeds, SEED_DOWN_MS, SEED_FAILED, seedFields } from './dead-seeds.js';
-import { REJECTED_HINT, UNDIALLABLE_HINT } from './explain.js';
+import { REJECTED_HINT } from './explain.js';
 import type { Join } from './join.js';
 import type { Reachability } from './reachability.js';
 import { isListed, type KnownSeed } from './seed-list.js';
@@ -81,18 +80,14 @@ export class JoinReports {
   }
 
   onState(state: JoinState): void {
-    const { options, reports, reachability } = this.#deps;
+    const { options, reachability } = this.#deps;
     const { wasJoined, seeds } = this.#join;
     this.#deadSeeds.review();
     const needsPeers = options.expected !== 1;
     const hasFailedSeed = seeds.askable.some(({ fault }) => fault !== undefined);
     if (state !== 'alone' && state !== 'isolated') return;
-    if (reachability?.isUndiallable) {
-      const warning = new DisgoverError('DIAL_FAILED', UNDIALLABLE_HINT);
-      const lasts = () => reachability.isUndiallable;
-      const fields = { address: placeTextOf(this.#deps.self.contact) };
-      reports.raise({ name: 'undiallable', warning, fields, afterMs: SETTLE_MS, lasts, isLoud: true });
-    } else if (!wasJoined && (state === 'isolated' || hasFailedSeed)) this.#onJoinFailed(hasFailedSeed);
+    if (reachability?.isUndiallable) reachability.reportUndiallable(SETTLE_MS);
+    else if (!wasJoined && (state === 'isolated' || hasFailedSeed)) this.#onJoinFailed(hasFailedSeed);
     else if (needsPeers) this.#onLackingPeers(state);
   }
 

@@ -29,6 +29,8 @@ const DIAL_BACK_MS = limits.handshakeMs + limits.requestFirstMs;
 const BLOCKED_MS = 75_000;
 /** A node that nobody can dial has learnt that by then. A peer of release 0.8.0 may see no need to dial. */
 const FIRST_CHECK_MS = 30_000;
+const UNDIALLABLE_HINT =
+  'other nodes cannot connect to the address of this node, so they do not find it or its registrations: check the firewall and the option `advertise`';
 
 export class Reachability {
   readonly #deps: ReachabilityDeps;
@@ -52,6 +54,30 @@ export class Reachability {
 
   get isUndiallable(): boolean {
     return this.#status === 'undiallable';
+  }
+
+  get whyUndiallable(): string | undefined {
+    return this.isUndiallable ? UNDIALLABLE_HINT : undefined;
+  }
+
+  /** Why a quorum cannot rely on this node. */
+  get whyUnchecked(): string | undefined {
+    return this.isUndiallable || (this.awaitsCheck && this.#deps.routing.size > 0)
+      ? 'no peer can connect to this node so far: check the firewall and its advertised address'
+      : undefined;
+  }
+
+  /** Raises the condition, unless a peer connects within `afterMs`. */
+  reportUndiallable(afterMs: number): void {
+    const { reports, self } = this.#deps;
+    reports.raise({
+      name: 'undiallable',
+      warning: new DisgoverError('DIAL_FAILED', UNDIALLABLE_HINT),
+      fields: { address: placeTextOf(self.contact) },
+      afterMs,
+      lasts: () => this.isUndiallable,
+      isLoud: true,
+    });
   }
 
   /** A peer has connected to an address in our contact. */

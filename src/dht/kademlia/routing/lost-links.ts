@@ -6,11 +6,17 @@
 //
 // Invariant: each check starts within MAX_DELAY_MS, and that of a single lost link within TURN_MS.
 
+import type { Alarms } from '../../../base/runtime/alarms.js';
 import { randomFraction } from '../../../base/runtime/random.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { KademliaDeps } from '../deps.js';
+import type { ResolvedOptions } from '../../options.js';
+import type { Routing } from './routing.js';
 
-export type LostLinksDeps = Pick<KademliaDeps, 'options' | 'alarms' | 'routing'>;
+export interface LostLinksDeps {
+  readonly options: ResolvedOptions;
+  readonly alarms: Alarms;
+  readonly routing: Routing;
+}
 
 const TURN_MS = 250;
 const MAX_DELAY_MS = 3_000;
