@@ -70,10 +70,13 @@ describe('a denial', () => {
     recovering(async (world) => {
       const first = await world.begin('abx');
       const longIds = Array.from({ length: 20 }, (_, i) => contactIdOfBytes(new Uint8Array(255).fill(i)));
+      // Otherwise `x` would learn the denials, and bring them back itself.
+      const reconnect = world.group.cutOff('x', { from: ['a', 'b'] });
       for (const id of longIds) await first.deny(id);
       await expel(world, first, 'ab');
-      const heal = world.group.cutOff('b', { from: ['a', 'x'] });
       await world.stop('a');
+      reconnect();
+      const heal = world.group.cutOff('b', { from: ['a', 'x'] });
       world.store.restore();
       const second = await world.lead('a');
       await world.expectOne('ax');

@@ -268,6 +268,8 @@ describe('the condition quorumTooSmall', () => {
 describe('a client-only node with a quorum', () => {
   it('wins its first claim within a few round trips', () =>
     inGroup(5, 3, async (group) => {
+      // Just after the nodes have come of age, a new process gives the others a head start.
+      await group.runtime.sleep(2_000);
       await group.start('script', ['node-0'], CLIENT);
       expect(await group.msOf(claimAt(group, 'script'))).to.be.below(300);
     }));

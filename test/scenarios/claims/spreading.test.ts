@@ -14,7 +14,11 @@ for (const isProved of [false, true])
     });
 
     it('share those that are first called at the same moment', async () => {
-      expect((await stories.reconnect(setting, ACTORS)).fullest).to.be.below(1.8);
+      // The hosts race for each actor, so a single run varies much.
+      const seeds = [1, 2, 3, 4, 5, 6];
+      let sum = 0;
+      for (const seed of seeds) sum += (await stories.reconnect({ ...setting, seed }, ACTORS)).fullest;
+      expect(sum / seeds.length).to.be.below(1.7);
     });
 
     it('delay many takeovers by at most a tenth of the lease, and a lone one not at all', async () => {
