@@ -3,7 +3,6 @@
 // A new file or socket gets the lowest free descriptor. So its number is a lower bound of the descriptors in use, and is
 // exact whenever their count reaches a new peak. Unlike a listing of /proc/self/fd, it takes constant time to read.
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import type { Socket } from 'node:net';
 import { devNull } from 'node:os';
 
 /** Where the limit cannot be read. macOS allows at least 10,240. */
@@ -24,7 +23,7 @@ export function descriptorLimit(): number {
 }
 
 /** At most 0 if it is unknown: Node.js does not document this field, and sockets on Windows have none. */
-export function descriptorOf(socket: Socket): number {
+export function descriptorOf(socket: object): number {
   return Reflect.get(socket, '_handle')?.fd ?? 0;
 }
 
