@@ -1,6 +1,6 @@
 // Forwards request outcomes, and the events of the routing table and the contacts, to the parts of the node that react to them.
 
-import { DisgoverError } from '../base/errors.js';
+import type { DisgoverError } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Notices } from '../dht/entities/confirm/notices.js';
@@ -140,14 +140,6 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
 
   onSetStored(id: ContactId): void {
     this.#deps.handoff?.setRepair.onSetStored(id);
-  }
-
-  onStoreFull(): void {
-    const { reports, contacts } = this.#deps;
-    const detail =
-      'this node has no room for the contacts that it should hold, so finds may miss them and claims may fail: raise heldBytes, or lower replicas';
-    const warning = new DisgoverError('TOO_MANY_CONTACTS', detail);
-    reports.raise({ name: 'storeFull', warning, lasts: () => contacts.held.hasEvictedRecently });
   }
 
   onKeyReused(earlier: HostCopy): void {

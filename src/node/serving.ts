@@ -4,6 +4,7 @@
 import { Handoff, type HandoffDeps } from '../dht/entities/holder/handoff.js';
 import { Holder, type HolderDeps } from '../dht/entities/holder/holder.js';
 import type { ShareFetch } from '../dht/entities/holder/share-fetch.js';
+import { reportEvictions } from '../dht/entities/holder/store-full.js';
 import type { RelayHooks, VoterHooks } from '../dht/entities/hooks.js';
 import type { FormerOwners } from '../dht/features/claim/former-owners.js';
 import { Ledger, type LedgerDeps } from '../dht/features/claim/pledges/ledger.js';
@@ -60,6 +61,7 @@ type AllDeps = HolderDeps &
 /** Adds the parts to the engine. They read each other from it, so a constructor may use only earlier ones. */
 export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
   const engine = client as typeof client & ServingParts;
+  reportEvictions(engine.contacts, engine.reports);
   engine.joiners = new Joiners(engine);
   engine.ownPort = new OwnPort(engine);
   engine.portChecks = new PortChecks(engine);

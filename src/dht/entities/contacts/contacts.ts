@@ -61,7 +61,6 @@ export class Contacts {
     this.#now = () => runtime.now();
     this.registrations = new LocalRegistrations(this.#now, wallClock(runtime));
     this.held = new HeldContacts(deps.self.contact.key, this.#now, deps.options.heldBytes);
-    this.held.onEvicted = () => deps.dispatcher.onStoreFull?.();
     this.held.isHosted = (id) => this.registrations.has(id);
     this.cache = new ContactCache(this.#now);
     this.values = new Values(deps);

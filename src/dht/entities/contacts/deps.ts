@@ -30,8 +30,6 @@ export interface ContactEvents {
   onSetFull(id: ContactId): void;
   /** This node has stored a set without leases, which may have grown. */
   onSetStored?(id: ContactId): void;
-  /** This node has dropped other hosts' contacts for lack of room. */
-  onStoreFull?(): void;
 }
 
 export interface ContactsDeps {
