@@ -37,7 +37,7 @@ export interface StartedHost {
 
 const LEASE_MS = 5_000;
 const LOOK_MS = 100;
-/** How often the DNS learns who is ready, and how often a node asks it. */
+/** The interval at which the DNS updates its list of ready hosts, and at which each node reads that list. */
 const DNS_MS = 5_000;
 const SOURCE_FAILS_MS = 10_000;
 /** After the last start. A first host that was ready alone needs this long to ask the later ones. */

@@ -25,7 +25,8 @@ export async function checkOutcome(scene: StartScene, newcomer: Newcomer): Promi
   const { status, message = '', members = 0 } = await scene.healthOf(machine);
   const right = [...scene.newcomers.values()].filter(isRight);
   const rightCount = right.length + scene.running.length;
-  // Nobody can tell who is wrong if the first agent is the only one that a source lists, or if both sides are equal.
+  // The model gives no verdict where the agents cannot know which of them is misconfigured: if the source lists only
+  // the first agent and that one is misconfigured, or if too few agents are configured correctly.
   const [first] = scene.newcomers.values();
   const isFounderWrong =
     scene.running.length === 0 && scene.history.seeds === 'ready' && !isRight(first as Newcomer);

@@ -62,7 +62,7 @@ export class Ballots {
 
   async #obstacleToQuorum(): Promise<'noQuorum' | 'uneven' | undefined> {
     const { groupSize, groupTerms, unevenPartitions } = this.#deps;
-    // With pledges too, since a claimant that cannot get enough of them must not take any from one that can.
+    // This also applies where pledges decide: a claimant without a quorum must not take pledges that a rival needs.
     if (!(await groupSize.reachesQuorum())) return 'noQuorum';
     return !groupTerms?.doAllPledge && (await unevenPartitions.mayHideOwner()) ? 'uneven' : undefined;
   }

@@ -1,4 +1,4 @@
-// The find of a claim: who has the id, and whether that host responds.
+// Looks up the current host of an id that this node wants to claim, and checks whether that host responds.
 
 import { DisgoverError } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';

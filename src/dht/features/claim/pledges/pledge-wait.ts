@@ -55,7 +55,7 @@ export class PledgeWait {
     const { stamp, leaseMs = 0 } = owner;
     if (this.#vote?.stamp === stamp) return this.#vote.at;
     const { options, roundTrip } = this.#deps;
-    // Even a question may get the pledges. So a new process asks none before its turn, if it can tell when that is.
+    // A request only for the end of the owner's pledges may be granted, too. So a new process sends none before its turn.
     const turnAt = (owner.seenAt ?? Number.NEGATIVE_INFINITY) + leaseMs + this.#headStartMs;
     if (this.#headStartMs > 0 && options.runtime.now() < turnAt) return turnAt;
     const refusalMs = await this.#askForRefusalMs(signal);
@@ -94,7 +94,7 @@ export class PledgeWait {
   async #awaitPledges(signal: Abortable): Promise<number | undefined> {
     const pledge = this.#pledge;
     const refusalMs = await this.#askForRefusalMs(signal);
-    // Though a quorum has no other pledge, a node counts only from its last doubt.
+    // No rival blocks a quorum, but the pledges may not count yet. So wait for them.
     if (refusalMs === 0) await pledge.askUntil(() => pledge.isGiven, PLEDGES_WAIT_MS, signal);
     if (pledge.isGiven) return undefined;
     if (pledge.book.isTurnedAway) return times.reservedMs;
