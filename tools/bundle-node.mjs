@@ -37,6 +37,16 @@ const chunks = {
 };
 const sourceOf = (id) => relative(root, id).replaceAll('\\', '/');
 
+/** V8 decodes and compiles a file faster if all of it is ASCII, and then keeps it in half the memory. */
+const asciiOnly = {
+  name: 'ascii-only',
+  generateBundle(_options, files) {
+    const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+    for (const file of Object.values(files))
+      if (file.type === 'chunk') file.code = file.code.replace(/[\u0080-\uffff]/g, escaped);
+  },
+};
+
 await build({
   cwd: root,
   input: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)])),
@@ -44,6 +54,7 @@ await build({
   platform: 'neutral',
   external: [/^node:/, ...packages.map((name) => new RegExp(`^${name}(/|$)`))],
   resolve: { conditionNames: ['disgover-source', 'node', 'import'] },
+  plugins: [asciiOnly],
   output: {
     dir: directory,
     chunkFileNames: 'chunks/[name].js',

@@ -1,11 +1,6 @@
 // Validates the TLS options and converts them for node:tls.
 
-import {
-  createSecureContext,
-  type SecureContext,
-  type SecureContextOptions,
-  type TlsOptions as ServerOptions,
-} from 'node:tls';
+import type { SecureContext, SecureContextOptions, TlsOptions as ServerOptions } from 'node:tls';
 import { warnOfCutOffPem } from '../../src/io/sockets/cut-off-pem.js';
 import { withTrustAnchors } from '../../src/io/sockets/trust-anchors.js';
 import {
@@ -18,6 +13,7 @@ import {
 } from '../../src/plugin.js';
 import { endsOf } from './certificate-ends.js';
 import { checkPairs, checkValidity, mismatch, pems, readCertificates, readKey } from './certificates.js';
+import { nodeTls } from './node-tls.js';
 import { checkBoolean, checkFields, refuseOption } from './option-checks.js';
 import type { Trust } from './peer-trust.js';
 import type { TlsOptions } from './tls-options.js';
@@ -116,7 +112,7 @@ function checkAuthorities(option: string, { ca }: TlsOptions): SecureContextOpti
 /** OpenSSL may still refuse a short key or an unsupported algorithm. */
 function makeContext(option: string, context: SecureContextOptions): SecureContext {
   try {
-    return createSecureContext(context);
+    return nodeTls().createSecureContext(context);
   } catch (cause) {
     throw mismatch(option, cause instanceof Error ? cause.message : 'unusable', cause);
   }

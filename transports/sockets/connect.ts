@@ -1,10 +1,10 @@
 // Opens a TCP or TLS connection for a transport.
 import { connect as connectPlain, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
 import { type Attempt, connectAny } from '../../src/io/sockets/connect-any.js';
 import { guardedLookup } from '../../src/io/sockets/guarded-lookup.js';
 import { type DialGuard, DisgoverError, endpoint, isLiteral } from '../../src/plugin.js';
 import type { CheckedTls } from './check-tls.js';
+import { nodeTls } from './node-tls.js';
 import { closed } from './open-sockets.js';
 import { recordTrust } from './peer-trust.js';
 import { tlsRefusal } from './tls-errors.js';
@@ -92,7 +92,7 @@ function open({ host, name = host, port, tls }: Destination, attempt: Attempt): 
     // Set explicitly, because an environment variable could turn it off.
     rejectUnauthorized: true,
   };
-  const socket = connectTls(options).setNoDelay(socketOptions.noDelay);
+  const socket = nodeTls().connect(options).setNoDelay(socketOptions.noDelay);
   recordTrust(socket, tls.trust, { isAccepted: false });
   return socket;
 }

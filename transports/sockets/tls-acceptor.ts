@@ -1,6 +1,6 @@
 // Runs the TLS handshake on accepted sockets. A peer without TLS gets an explanation and is disconnected.
 import type { Socket } from 'node:net';
-import { createServer, type Server, type TLSSocket } from 'node:tls';
+import type { Server, TLSSocket } from 'node:tls';
 import { type LinkCloseReason, limits, oldestOfMost } from '../../src/plugin.js';
 import type { CheckedTls } from './check-tls.js';
 import {
@@ -11,6 +11,7 @@ import {
   looksLikeHttp,
   protocolOf,
 } from './first-bytes.js';
+import { nodeTls } from './node-tls.js';
 import { recordTrust } from './peer-trust.js';
 import { remoteHostOf, remoteOf } from './remote.js';
 import { tlsRefusal } from './tls-errors.js';
@@ -100,7 +101,7 @@ export class TlsAcceptor {
     const { server: options, trust } = this.#tls;
     if (this.#current?.options === options) return this.#current.server;
     // There are no SNI or ALPN callbacks, so no application code can throw within the handshake.
-    const server = createServer(options);
+    const server = nodeTls().createServer(options);
     server.on('secureConnection', (socket) => {
       recordTrust(socket, trust, { isAccepted: true });
       this.#onSecure(socket);

@@ -1,6 +1,5 @@
 // Explains why a server cannot listen at an address.
 
-import cluster from 'node:cluster';
 import { DisgoverError } from '../../base/errors.js';
 
 const reasons: Readonly<Record<string, string>> = {
@@ -18,6 +17,8 @@ export function listenError(cause: NodeJS.ErrnoException, address: string): Disg
   const { code = cause.message } = cause;
   const isInUse = code === 'EADDRINUSE';
   const fault = isInUse ? 'ADDRESS_IN_USE' : 'ADDRESS_NOT_AVAILABLE';
-  const reason = isInUse && cluster.isWorker ? IN_USE_IN_WORKER : (reasons[code] ?? code);
+  // An import would load this module, and that of child processes, in every process (bench: `start`).
+  const { isWorker } = process.getBuiltinModule('node:cluster');
+  const reason = isInUse && isWorker ? IN_USE_IN_WORKER : (reasons[code] ?? code);
   return new DisgoverError(fault, `${address}: ${reason}`, { cause });
 }
