@@ -1,10 +1,11 @@
 // Checks the nodes whose links have broken without a goodbye.
 //
 // When a machine with many nodes fails, all survivors lose many links at the same moment. A check costs two dials, and finds
-// would wait behind them all. So where each id has many holders, the checks take turns. Nothing else waits for them: a
-// request that meets a dead node fails at once, and starts that node's check itself.
+// would wait behind them all. So where each id has many holders, a node first collects its lost links for a moment, and then
+// spreads their checks over a time that grows with their number. Nothing else waits for them: a request that meets a dead
+// node fails at once, and starts that node's check itself.
 //
-// Invariant: each check starts within MAX_DELAY_MS, and that of a single lost link within TURN_MS.
+// Invariant: each check starts within MAX_DELAY_MS, and that of a single lost link within GATHER_MS.
 
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import { randomFraction } from '../../../base/runtime/random.js';
@@ -18,14 +19,15 @@ export interface LostLinksDeps {
   readonly routing: Routing;
 }
 
-const TURN_MS = 250;
+const GATHER_MS = 250;
 const MAX_DELAY_MS = 3_000;
 /** With fewer holders, a second crash could take the last replica, so the repair must begin at once. */
 const MANY_HOLDERS = 10;
 
 export class LostLinks {
   readonly #deps: LostLinksDeps;
-  #nextTurnAt = Number.NEGATIVE_INFINITY;
+  // The nodes whose links have broken within the last GATHER_MS.
+  readonly #lost: EncodedContact[] = [];
 
   constructor(deps: LostLinksDeps) {
     this.#deps = deps;
@@ -33,15 +35,17 @@ export class LostLinks {
 
   checkLiveness(node: EncodedContact): void {
     const { options, alarms, routing } = this.#deps;
-    const { runtime, k, replicas } = options;
+    const { k, replicas } = options;
     if (routing.size < k || replicas < MANY_HOLDERS) return routing.checkLiveness(node);
     if (routing.storedContactOf(node) === undefined) return;
-    const waitMs = Math.max(this.#nextTurnAt - runtime.now(), 0);
-    const hasTurn = waitMs + TURN_MS <= MAX_DELAY_MS;
-    if (hasTurn) this.#nextTurnAt = runtime.now() + waitMs + TURN_MS;
-    const fraction = randomFraction(runtime);
-    alarms.after(hasTurn ? waitMs + fraction * TURN_MS : fraction * MAX_DELAY_MS, () =>
-      routing.checkLiveness(node),
-    );
+    if (this.#lost.push(node) === 1) alarms.after(GATHER_MS, () => this.#spreadChecks());
+  }
+
+  #spreadChecks(): void {
+    const { options, alarms, routing } = this.#deps;
+    const nodes = this.#lost.splice(0);
+    const spreadMs = Math.min((nodes.length - 1) * GATHER_MS, MAX_DELAY_MS - GATHER_MS);
+    for (const node of nodes)
+      alarms.after(randomFraction(options.runtime) * spreadMs, () => routing.checkLiveness(node));
   }
 }
