@@ -6,9 +6,9 @@ import { UsageError } from '../../test/support/runs/usage-error.js';
 /** For Node.js itself, and for dial-backs in flight. */
 const SPARE_DESCRIPTORS = 100;
 
-/** @throws UsageError unless each node can have a listener, and a connection to every other node. */
-export function checkNodesFit(nodes: number, budget: number): void {
-  const most = Math.floor(Math.sqrt(Math.max(0, budget - SPARE_DESCRIPTORS)));
+/** @throws UsageError unless each node can have a listener, and a connection to that fraction of the other nodes. */
+export function checkNodesFit(nodes: number, budget: number, fraction = 1): void {
+  const most = Math.floor(Math.sqrt(Math.max(0, budget - SPARE_DESCRIPTORS) / fraction));
   if (nodes > most)
     throw new UsageError(
       `--nodes: at most ${most}, because this process closes idle connections beyond ${budget} file descriptors (see ulimit -n)`,

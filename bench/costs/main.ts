@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { packagesOf } from '../../test/support/built/released.js';
 import { Child } from '../../test/support/processes/child.js';
-import { choices, file, type Given, integer, text } from '../../test/support/runs/flags.js';
+import { choices, file, flag, type Given, integer, text } from '../../test/support/runs/flags.js';
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { record } from '../../test/support/runs/results.js';
 import { median } from '../../test/support/runs/stats.js';
@@ -25,6 +25,7 @@ export const flags = {
   peers: choices(PEERS, 'the libraries to compare with', ['dht-rpc', 'dht-rpc-tuned']),
   rounds: integer(1, 15, 'networks of each library; a figure is their median', 3),
   silence: integer(0, 600, 'seconds without requests before each cold step', 70),
+  joins: flag('stops after the first registers, for which a larger network fits'),
   released: text('a built clone of an earlier release, which is measured too'),
   json: file('where the results are written'),
 };
@@ -60,6 +61,8 @@ const GROUPS: readonly (readonly Step[])[] = [
 /** The machine's speed drifts by more than two builds differ, so the networks take many short turns at the cached find. */
 const CACHED_TURNS = 15;
 const STEP_MS = 600_000;
+/** In a network of over 100 nodes, at most this fraction of the pairs connects until the first registers. */
+const CONNECTED_AFTER_JOINS = 0.8;
 
 /** One network in a process of its own. */
 interface Network {
@@ -70,8 +73,8 @@ interface Network {
 }
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
-  const { nodes, entities, peers, rounds, silence, released, json } = parameters;
-  checkNodesFit(nodes, descriptorBudget());
+  const { nodes, entities, peers, rounds, silence, joins, released, json } = parameters;
+  checkNodesFit(nodes, descriptorBudget(), joins ? CONNECTED_AFTER_JOINS : 1);
   const folder = released && packagesOf(released, '').old;
   const libraries = ['disgover', ...peers, ...(folder ? ['released'] : [])];
   // Each round begins with another library, so that no library is always the first to work after a silence.
@@ -87,7 +90,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
     });
   try {
     // Only one network works at a time. The others keep their silence meanwhile.
-    for (const group of GROUPS) {
+    for (const group of joins ? GROUPS.slice(0, 2) : GROUPS) {
       console.error(`costs: ${group.join(', ')}`);
       for (const network of networks) {
         await sleep(Math.max(0, network.silentUntil - performance.now()));
@@ -100,7 +103,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
         network.silentUntil = performance.now() + 1_000 * silence;
       }
     }
-    await measureCachedFinds(networks, { nodes, entities, folder });
+    if (!joins) await measureCachedFinds(networks, { nodes, entities, folder });
   } finally {
     for (const { child } of networks) child.end();
   }
@@ -112,7 +115,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   const others = libraries.slice(1);
   const rowsOf = (title: string, step: Step, what: keyof Cost) => {
     const ours = medianOf('disgover', step, what);
-    if (what !== 'value' && ours === 0) return [];
+    if (ours === 0) return [];
     const places = what === 'value' ? 0 : 2;
     const cells = (figure: number) =>
       figure === 0 ? ['', ''] : [digits(figure, places), digits(figure / ours, 2)];
