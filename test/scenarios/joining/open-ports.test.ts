@@ -122,6 +122,19 @@ describe('the port of a joining node', () => {
   );
 
   it(
+    'behind a firewall that also admits a nearby host, is not believed because that host has dialled it',
+    inNetwork(async (network, group) => {
+      const transport = hostAttested(group.transportOf('nearby'));
+      const nearby = await group.start('nearby', [], { transport, expect: 1 });
+      network.admits = (host) => host === 'node-0' || host === 'nearby';
+      const node = await network.join();
+      await nearby.ping(node.contact);
+      await group.runtime.sleep(MINUTE);
+      expect(network.listing(node).filter((host) => !network.admits(host))).to.deep.equal([]);
+    }),
+  );
+
+  it(
     'is checked again if it closes later, so the node leaves the tables',
     inNetwork(async (network, group) => {
       const node = await network.join();

@@ -3,11 +3,12 @@
 // A link proves the machine that it comes from, but not the port on which that node listens. If each peer checked the port
 // itself, that would be a third of a join's dials. So a joining node first asks one neighbour for the check.
 //
-// Invariant: a node says that its port is open only if a peer that is not one of its seeds has dialled it lately, and no peer
-// has failed to. A firewall often admits the seeds alone. A node that cannot say so is checked by each peer, and so stays out
-// of their tables, and learns why.
+// Invariant: a node says that its port is open only if a peer that is not one of its seeds has dialled it lately, no peer has
+// failed to, and the neighbour that it has asked is not still trying. A firewall often admits only the seeds and nearby machines.
+// A node that cannot say so is checked by each peer, and so stays out of their tables, and learns why.
 
 import { closestOf } from '../../../base/id/closest-list.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -31,6 +32,8 @@ export class OwnPort {
   #dialledAt = Number.NEGATIVE_INFINITY;
   #unreachedAt = Number.NEGATIVE_INFINITY;
   #check: Resolvers<void> | undefined;
+  /** The neighbour that we have asked for a check, until its dial arrives. */
+  #awaited: { readonly id: ContactId; readonly since: number } | undefined;
 
   constructor(deps: OwnPortDeps) {
     this.#deps = deps;
@@ -38,7 +41,8 @@ export class OwnPort {
 
   get report(): PortReport | undefined {
     if (this.#check !== undefined || this.#needsCheck) return 'unchecked';
-    return this.#mayReport && this.wasDialled ? 'open' : undefined;
+    const isAwaiting = this.#awaited !== undefined && this.#isRecent(this.#awaited.since);
+    return this.#mayReport && this.wasDialled && !isAwaiting ? 'open' : undefined;
   }
 
   /** Whether a peer that is no seed has dialled us lately. */
@@ -50,6 +54,12 @@ export class OwnPort {
   onDialledBy(peer: EncodedContact): void {
     if (this.#deps.bootstrap.isSeedNode(peer)) return;
     this.#dialledAt = this.#deps.options.runtime.now();
+    this.#endCheckBy(peer);
+  }
+
+  #endCheckBy({ id }: EncodedContact): void {
+    if (id !== this.#awaited?.id) return;
+    this.#awaited = undefined;
     this.#check?.resolve();
   }
 
@@ -67,21 +77,22 @@ export class OwnPort {
   }
 
   /**
-   * Asks the nearest of these nodes to dial us, if that can save dials. Resolves when a peer has done so, or after a few
+   * Asks the nearest of these nodes to dial us, if that can save dials. Resolves when it has done so, or after a few
    * round trips. Never rejects.
    */
   askForCheck(nodes: readonly EncodedContact[]): Promise<void> | undefined {
     const { options, self, alarms, client, routing, roundTrip, bootstrap } = this.#deps;
     if (nodes.length <= options.k || !this.#mayReport || this.wasDialled) return undefined;
-    const witness = closestOf(self.contact.key, nodes, options.k).find(
+    const neighbour = closestOf(self.contact.key, nodes, options.k).find(
       (node) => routing.get(node.id) === undefined && !bootstrap.isSeedNode(node),
     );
-    if (witness === undefined) return undefined;
+    if (neighbour === undefined) return undefined;
     const check = withResolvers<void>();
     this.#check = check;
+    this.#awaited = { id: neighbour.id, since: options.runtime.now() };
     const waitMs = Math.min(roundTrip.fewMs(ROUND_TRIPS_OF_CHECK), limits.requestFirstMs);
     const alarm = alarms.after(waitMs, check.resolve);
-    client.ping(witness, witness.idBytes, {}).catch(() => check.resolve());
+    client.ping(neighbour, neighbour.idBytes, {}).catch(() => this.#endCheckBy(neighbour));
     return check.promise.then(() => {
       alarm.cancel();
       this.#check = undefined;
