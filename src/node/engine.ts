@@ -1,5 +1,6 @@
 // Creates the parts of one node and connects them. The public API is in disgover.ts.
 
+import { isPage } from '#platform';
 import { usePledges } from '#proving';
 import { serve } from '#serving';
 import type { Contact } from '../base/contracts/contact.js';
@@ -201,7 +202,7 @@ export class Engine extends WithOptions {
     if (infos.length > 0) await serve(this);
     for (const info of infos) this.pool.rememberOwn(info);
     this.self.setAddresses(infos);
-    watchCertificates(this);
+    if (!isPage) watchCertificates(this);
     this.groupSize.reportIfBelowQuorum();
   }
 

@@ -24,6 +24,11 @@ export function warn(message: string, _code: string, detail: string | undefined)
   console.warn(`disgover: ${message}`, ...(detail === undefined ? [] : [detail]));
 }
 
+/** A page stays open by itself. */
+export function keepingProcess<Result>(work: Promise<Result>): Promise<Result> {
+  return work;
+}
+
 /** Browsers have no `diagnostics_channel`. */
 export function tracer(_name: string) {
   return {

@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { tracingChannel } from 'node:diagnostics_channel';
+import { clearInterval, setInterval } from 'node:timers';
 import { types } from 'node:util';
 
 export * from './crypto.js';
@@ -38,6 +39,14 @@ export function mayHoldProxy(object: object): boolean {
 /** Emits a warning for a node without a logger. `--no-warnings` and `process.on('warning')` apply. */
 export function warn(message: string, code: string, detail: string | undefined): void {
   process.emitWarning(message, { type: 'DisgoverWarning', code, ...(detail !== undefined && { detail }) });
+}
+
+const HOUR_MS = 3_600_000;
+
+/** Keeps the process from exiting until the promise has settled. */
+export function keepingProcess<Result>(work: Promise<Result>): Promise<Result> {
+  const timer = setInterval(() => {}, HOUR_MS);
+  return work.finally(() => clearInterval(timer));
 }
 
 /** The part of Node's `TracingChannel` that is used. */
