@@ -1,5 +1,6 @@
 // Explains why a server cannot listen at an address.
 
+import type { Cluster } from 'node:cluster';
 import { DisgoverError } from '../../base/errors.js';
 
 const reasons: Readonly<Record<string, string>> = {
@@ -18,7 +19,7 @@ export function listenError(cause: NodeJS.ErrnoException, address: string): Disg
   const isInUse = code === 'EADDRINUSE';
   const fault = isInUse ? 'ADDRESS_IN_USE' : 'ADDRESS_NOT_AVAILABLE';
   // An import would load this module, and that of child processes, in every process (bench: `start`).
-  const { isWorker } = process.getBuiltinModule('node:cluster');
+  const { isWorker } = process.getBuiltinModule('node:cluster') as unknown as Cluster;
   const reason = isInUse && isWorker ? IN_USE_IN_WORKER : (reasons[code] ?? code);
   return new DisgoverError(fault, `${address}: ${reason}`, { cause });
 }
