@@ -7,13 +7,11 @@ import { limits } from 'disgover/plugin';
 import { Hub, memory } from 'disgover/transports/memory';
 
 const released = JSON.parse(
-  readFileSync(new URL('./fixtures/released-0.7.0/interface.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('./fixtures/released-0.8.0/interface.json', import.meta.url), 'utf8'),
 );
 
 /** Names that have become public since, each with the reason why users need it. */
 const addedLimits: Record<string, string> = {
-  largeSetBytes: 'a find can return this much, and `gSet` sees only what plugins see',
-  largeSetEntries: 'the same for the number of elements',
   admittedSetBytes: 'a large set refuses newcomers at this size, which `gSet` shares with custom arbiters',
   admittedSetEntries: 'the same for the number of elements',
 };

@@ -81,7 +81,7 @@ describe('compatibility with release 0.1.0', () => {
   });
 });
 
-for (const release of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'])
+for (const release of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'])
   describe(`compatibility with release ${release}`, () => {
     const { keys, routes, clientMethods, limits: limitNames } = readJson(`${release}/interface.json`);
     itKeepsInterfaceOf(release);
@@ -112,24 +112,35 @@ for (const release of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'])
     });
   });
 
-describe('an agent that was set up for release 0.7.0', () => {
-  const { keys, metrics } = readJson('0.7.0/interface.json');
+const nodeOptionsOfExample = {
+  '0.7.0': { heldBytes: 67_108_864 },
+  '0.8.0': { maxLeaseMs: 10_000, maxSessions: 4_096 },
+};
 
-  it('reads the example configuration with every key turned on', () =>
-    withDataFolder(async (path) => {
-      writeFileSync(path, readFileSync(fixture('0.7.0/example.toml'), 'utf8').replace(/^#(?=\w)/gm, ''));
-      const { files } = await readConfigFiles({ file: { path, name: '--config' } });
-      const { problems, written, settings } = readSettings({ files, environment: {}, flags: {} });
-      expect(problems).to.deep.equal([]);
-      expect([...written.keys()]).to.have.members(keys);
-      expect(declaredOptions('node', settings)).to.include({ heldBytes: 67_108_864 });
-    }));
+for (const [release, nodeOptions] of Object.entries(nodeOptionsOfExample))
+  describe(`an agent that was set up for release ${release}`, () => {
+    const { keys, metrics } = readJson(`${release}/interface.json`);
 
-  it('keeps the names and types of its metrics', () =>
-    withAgents(1, {}, async ([agent]) => {
-      const text = await (await fetch(`${agent.http}/metrics`)).text();
-      expect(text.match(/(?<=^# TYPE ).+/gm)).to.include.members(metrics);
-    }));
-});
+    it('reads the example configuration with every key turned on', () =>
+      withDataFolder(async (path) => {
+        writeFileSync(
+          path,
+          readFileSync(fixture(`${release}/example.toml`), 'utf8').replace(/^#(?=\w)/gm, ''),
+        );
+        const { files } = await readConfigFiles({ file: { path, name: '--config' } });
+        const { problems, written, settings } = readSettings({ files, environment: {}, flags: {} });
+        expect(problems).to.deep.equal([]);
+        expect([...written.keys()]).to.have.members(keys);
+        expect(declaredOptions('node', settings)).to.include(nodeOptions);
+      }));
+
+    it('keeps the names and types of its metrics', () =>
+      withAgents(1, {}, async ([agent]) => {
+        const text = await (await fetch(`${agent.http}/metrics`)).text();
+        // Only Linux counts the open descriptors.
+        const expected = metrics.filter((metric: string) => !metric.startsWith('process_open_fds'));
+        expect(text.match(/(?<=^# TYPE ).+/gm)).to.include.members(expected);
+      }));
+  });
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };

@@ -65,15 +65,18 @@ describe('a backup of release 0.6.0', () => {
     }));
 });
 
-describe('a backup of release 0.7.0', () => {
-  it('opens with its key, its registrations, their health, and its control log', () =>
-    restored('0.7.0', (options) =>
-      withAgents(1, options, async ([{ id, cluster, controller }]) => {
-        expect(id).to.equal('pOO6ipeUDxX9PSnKZdiia+pSX+c=');
-        expect(cluster.get({ name: 'db' })?.data).to.deep.equal({ port: 5432 });
-        expect(cluster.services.names).to.have.members(['sql', 'web']);
-        expect(cluster.healthOf({ name: 'drained' })?.health.status).to.equal('maintenance');
-        expect(controller?.log?.known()[2]).to.include({ type: 'join', node: id });
-      }),
-    ));
-});
+const idByRelease = { '0.7.0': 'pOO6ipeUDxX9PSnKZdiia+pSX+c=', '0.8.0': 'z3cA4cdc2bdo3oi/S7eMOnHXBxo=' };
+
+for (const [release, releasedId] of Object.entries(idByRelease))
+  describe(`a backup of release ${release}`, () => {
+    it('opens with its key, its registrations, their health, and its control log', () =>
+      restored(release, (options) =>
+        withAgents(1, options, async ([{ id, cluster, controller }]) => {
+          expect(id).to.equal(releasedId);
+          expect(cluster.get({ name: 'db' })?.data).to.deep.equal({ port: 5432 });
+          expect(cluster.services.names).to.have.members(['sql', 'web']);
+          expect(cluster.healthOf({ name: 'drained' })?.health.status).to.equal('maintenance');
+          expect(controller?.log?.known()[2]).to.include({ type: 'join', node: id });
+        }),
+      ));
+  });
