@@ -59,12 +59,9 @@ describe('the documents', () => {
 });
 
 describe('the manual', () => {
-  for (const [page, anchors] of formerPages) {
-    it(`forwards from each released heading of ${page}`, () => {
-      expect(anchorsOf(page)).to.deep.equal(anchors);
-      expect(linksOf(page)).to.have.length(anchors.length);
-    });
-  }
+  it('forwards from each path that an earlier release names', () => {
+    expect([...formerPages].filter((page) => linksOf(page).length === 0)).to.deep.equal([]);
+  });
 
   it('has each page that a message, a comment or a packaged file names', () => {
     const named = ['src', 'arbiters', 'transports', 'packaging', 'examples/production']

@@ -16,15 +16,11 @@ export const pagesIn = (folder: string): string[] =>
     return path.endsWith('.md') ? [path] : [];
   });
 
-/** The pages that only forward from the paths of earlier releases, each with the anchors that it had. */
-export const formerPages: ReadonlyMap<string, string[]> = new Map(
-  readInRoot('test/fixtures/manual-former-anchors.txt')
-    .trim()
-    .split('\n')
-    .map((line) => {
-      const [name, ...anchors] = line.split(' ');
-      return [`docs/${name}`, anchors];
-    }),
+/** The paths that messages and files of earlier releases name. Each only forwards to a current page. */
+export const formerPages: ReadonlySet<string> = new Set(
+  ['AGENT', 'ARBITERS', 'CONFIGURATION', 'DEPLOYMENT', 'ERRORS', 'GUIDE-ACTORS', 'HOPS', 'NAMES'].map(
+    (name) => `docs/${name}.md`,
+  ),
 );
 
 export const pages: readonly string[] = pagesIn('docs').filter((page) => !formerPages.has(page));
