@@ -41,8 +41,26 @@ describe('the documents', () => {
     expect(await linesOf(inline(example))).to.deep.equal([shown?.replace(/(port:) \d+/, '$1 6742')]);
   });
 
-  it('show an arbiter that merges two registrations', async () => {
-    expect(await linesOf(inline(sample('readme-arbiter')))).to.deep.equal(["[ 'ada', 'grace' ]"]);
+  it('show an arbiter that prefers the higher priority', async () => {
+    const code = sample('readme-arbiter-nodes').replace(/^.*priority\.mjs.*$/m, sample('readme-arbiter'));
+    expect(await linesOf(inline(code))).to.deep.equal(['{ priority: 2 }']);
+  });
+
+  it('show a checker that passes this arbiter, but not without its rule for ties @slow', async () => {
+    const contact = /'(.*)'/.exec(sample('readme-check'))?.[1];
+    const check = (source: string) =>
+      linesOf(
+        inline(`${source}
+          import { checkArbiter } from 'disgover/testing';
+          console.log(checkArbiter({ arbiter, arbiterDefaults }, { samples: [${contact}] }).ok);`),
+      );
+    const source = sample('readme-arbiter');
+    expect(await check(source)).to.deep.equal(['true']);
+    expect(await check(source.replace(/^.* === .*$/m, ''))).to.deep.equal(['false']);
+  });
+
+  it('show a simulation in which the contact of a crashed host expires @slow', async () => {
+    expect(await linesOf(inline(sample('readme-simulation')))).to.deep.equal(['up', 'undefined']);
   });
 
   it('have a program that asks an agent @slow', async () => {

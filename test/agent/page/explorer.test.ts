@@ -204,9 +204,26 @@ describe('the explorer', () => {
     expect(await page.getByText('takes the candidate').count()).to.equal(2);
   });
 
-  for (const name of ['merging-arbiter', 'readme-arbiter'])
-    it(`lets the manual's ${name} merge in all three places`, async () => {
-      for (const { data } of await paste(sample(name), { workers: ['ada'] }, { workers: ['grace'] }))
+  it("lets the README's arbiter keep the better contact in all three places", async () => {
+    for (const { data } of await paste(sample('readme-arbiter'), better, worse)) expect(data).to.eql(better);
+  });
+
+  const program = `
+    import { Disgover } from 'disgover';
+    import { gSet } from 'disgover/arbiters/g-set';
+    import { tcp } from 'disgover/transports/tcp';
+
+    const start = (...seeds) => Disgover.start({ transport: tcp(), seeds, ...gSet({ path: 'workers' }) });
+    const first = await start();
+    await first.register({ name: 'pool', data: { workers: { ada: 1 } } });
+    await first.close();`;
+
+  for (const [title, source] of [
+    ["the manual's merging arbiter", sample('merging-arbiter')],
+    ['the arbiter of a whole program', program.replaceAll(/^ +/gm, '')],
+  ] as const)
+    it(`lets ${title} merge in all three places`, async () => {
+      for (const { data } of await paste(source, { workers: ['ada'] }, { workers: ['grace'] }))
         expect(data).to.eql({ workers: ['ada', 'grace'] });
     });
 
