@@ -10,8 +10,8 @@ import {
   typeName,
 } from '../../src/base/errors.js';
 
-const document = ['node', 'agent']
-  .map((reader) => readFileSync(new URL(`../../docs/${reader}/errors.md`, import.meta.url), 'utf8'))
+const document = ['node/errors', 'agent/errors', 'contributing/protocol-errors']
+  .map((page) => readFileSync(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8'))
   .join('\n');
 const source = readFileSync(new URL('../../src/base/errors.ts', import.meta.url), 'utf8');
 
@@ -21,7 +21,7 @@ function documented(): Map<string, string[][]> {
   let rows: string[][] = [];
   for (const line of document.split('\n')) {
     if (line.startsWith('## ')) {
-      rows = [];
+      rows = groups.get(line.slice(3)) ?? [];
       groups.set(line.slice(3), rows);
     } else if (/^\| `ERR_/.test(line))
       rows.push(
@@ -51,10 +51,13 @@ function declared(): Map<string, string[]> {
 
 describe('the error codes', () => {
   it('are what the manual lists, in the same groups', () => {
-    const inDocument = [...documented()].map(([heading, rows]) => [heading, rows.map(([code]) => code)]);
+    const inDocument = [...documented()].map(([heading, rows]) => [
+      heading,
+      rows.map(([code]) => code).sort(),
+    ]);
     const inSource = [...declared()].map(([heading, codes]) => [
       heading,
-      codes.map((code) => `\`ERR_${code}\``),
+      codes.map((code) => `\`ERR_${code}\``).sort(),
     ]);
     expect(inDocument).to.have.deep.members(inSource);
   });
