@@ -1,5 +1,6 @@
 // The flags of `actors`.
 
+import { trafficFlags } from '../../test/long-runs/actors/flags.js';
 import {
   choice,
   choices,
@@ -13,27 +14,11 @@ import {
   text,
 } from '../../test/support/runs/flags.js';
 
-const PARTS = [
-  'deploy',
-  'faults',
-  'restart',
-  'rollback',
-  'forwarding',
-  'standbys',
-  'overload',
-  'upgrade',
-  'differential',
-  'tracing',
-  'frameworks',
-  'frames',
-  'starts',
-] as const;
+const PARTS = ['faults', 'forwarding', 'overload', 'starts'] as const;
 
 export const flags = {
-  parts: choices(PARTS, 'what is measured', ['deploy', 'faults', 'forwarding', 'standbys']),
-  rooms: integer(1, 100_000, 'behind nginx, and in overload: rooms', 2_000),
-  sockets: integer(0, 5_000, 'behind nginx: WebSockets', 200),
-  rate: integer(1, 5_000, 'behind nginx, and in overload: POSTs a second', 200),
+  parts: choices(PARTS, 'what is measured', ['faults', 'forwarding']),
+  ...trafficFlags,
   kills: integer(0, 20, 'faults: hosts that are killed', 10),
   overloads: choices(['pause', 'kills'], 'overload: its causes', ['pause', 'kills']),
   load: number(
@@ -46,10 +31,7 @@ export const flags = {
     'overload: the hosts have quorum and maxLeaseMs. Those of an earlier release have only quorum',
   ),
   baseline: choice(['redis', 'released', 'none'], 'overload: what else runs the same job', 'redis'),
-  conversations: integer(1, 1_000_000, 'differential and tracing: conversations', 20_000),
-  released: text(
-    'a built clone of an earlier release, for upgrade, rollback, overload, forwarding, differential, tracing and starts',
-  ),
+  released: text('a built clone of an earlier release, for overload, forwarding and starts'),
   seed: seed(1),
   sizes: integers(1, 100, 'starts: hosts of a group', [1, 3, 20]),
   seeds: integer(1, 1_000, 'starts: runs of each healthy group', 100),

@@ -7,14 +7,20 @@ import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
+import {
+  pauseAll,
+  type RoomProcess,
+  releasedFolder,
+  root,
+  withProcesses,
+} from '../../test/long-runs/actors/processes.js';
+import type { GroupOptions } from '../../test/long-runs/actors/program.js';
+import { limitProgram } from '../../test/long-runs/actors/quota.js';
 import { freePort } from '../../test/support/free-port.js';
 import type { ProcessGroup } from '../../test/support/processes/process-group.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { inFlight } from '../claims/nodes.js';
+import { inFlight } from '../../test/support/runs/in-flight.js';
 import type { Parameters } from './flags.js';
-import { pauseAll, type RoomProcess, releasedFolder, root, withProcesses } from './processes.js';
-import type { GroupOptions } from './program.js';
-import { limitProgram } from './quota.js';
 
 const HOSTS = 5;
 const WARM_UP_MS = 35_000;

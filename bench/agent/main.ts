@@ -1,38 +1,17 @@
 // What the agent does in a second, and how soon: one file a figure.
 
-import { choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
+import { choices, file, type Given, integer, text } from '../../test/support/runs/flags.js';
 import { record } from '../../test/support/runs/results.js';
-import { measureBoot } from './boot.js';
 import { measureBesideConsul, measureGrowth } from './costs.js';
-import { measureDeclared } from './declared.js';
-import { measureDeploys } from './deploys.js';
 import { measureFind } from './find.js';
 import { measureIdle } from './idle.js';
-import { measureKills } from './kills.js';
-import { measureOutage } from './outage.js';
 import { measureRows } from './rows.js';
 import { measureSpread } from './spread.js';
 import { measureWatch } from './watch.js';
 import { WORK_NAMES } from './work.js';
 import { measureWrites } from './writes.js';
-import { measureZones } from './zones.js';
 
-const names = [
-  'find',
-  'watch',
-  'kills',
-  'writes',
-  'rows',
-  'idle',
-  'spread',
-  'deploys',
-  'outage',
-  'declared',
-  'boot',
-  'zones',
-  'consul',
-  'growth',
-] as const;
+const names = ['find', 'watch', 'writes', 'rows', 'idle', 'spread', 'consul', 'growth'] as const;
 
 export const flags = {
   what: choices(names, 'what is measured', names),
@@ -40,12 +19,9 @@ export const flags = {
   runs: integer(1, 100, 'of find, consul and growth: turns of each server', 3),
   watchers: integer(1, 10_000, 'of watch', 1_000),
   changes: integer(1, 10_000, 'of watch: a second', 100),
-  kills: integer(1, 10_000, 'of kills: of an agent that is written to', 100),
-  seed: seed(1),
   writes: integer(1_000, 1_000_000, 'of writes: registrations', 30_000),
   rows: integer(1_000, 100_000, 'of rows: registrations of one agent', 100_000),
   members: integer(2, 20, 'of idle and spread: agents of a cluster', 5),
-  deploys: integer(1, 10_000, 'of deploys: of one name', 50),
   work: choices(WORK_NAMES, 'of consul and growth: the kinds of work', WORK_NAMES),
   instances: integer(
     100,
@@ -64,16 +40,10 @@ type Parameters = Given<typeof flags>;
 const figures = {
   find: measureFind,
   watch: measureWatch,
-  kills: measureKills,
   writes: measureWrites,
   rows: measureRows,
   idle: measureIdle,
   spread: measureSpread,
-  deploys: measureDeploys,
-  outage: measureOutage,
-  declared: measureDeclared,
-  boot: measureBoot,
-  zones: measureZones,
   consul: measureBesideConsul,
   growth: measureGrowth,
 };

@@ -4,9 +4,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuMsOf } from '../../test/support/processes/processor-time.js';
 import type { Figure } from '../../test/support/runs/figures.js';
+import { inFlight } from '../../test/support/runs/in-flight.js';
 import { median } from '../../test/support/runs/stats.js';
 import { startEtcd } from '../lib/etcd.js';
-import { inFlight, startNodes } from './nodes.js';
+import { startNodes } from '../lib/nodes.js';
 
 const CALLS = 5_000;
 const IN_FLIGHT = 64;

@@ -2,11 +2,10 @@
 
 import { choices, file, type Given, integer, seed } from '../../test/support/runs/flags.js';
 
-const PARTS = ['races', 'takeovers', 'notices', 'idle', 'survival', 'cost', 'million', 'example'] as const;
+const PARTS = ['takeovers', 'notices', 'idle', 'survival', 'cost', 'million'] as const;
 
 export const flags = {
   parts: choices(PARTS, 'what is measured', PARTS),
-  races: integer(1, 1_000_000, 'races in all networks together', 10_000),
   nodes: integer(30, 10_000, 'nodes of the largest simulated network', 1_000),
   actors: integer(1_000, 10_000_000, 'actors of the part `million`', 1_000_000),
   seed: seed(1),

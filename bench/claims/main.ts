@@ -1,16 +1,15 @@
-// Claims and watches: races, takeovers and notices in virtual time; cost and size over TCP.
+// Claims and watches: takeovers and notices in virtual time; cost and size over TCP.
 
 import { printFigures, type Run } from '../../test/support/runs/figures.js';
 import { record } from '../../test/support/runs/results.js';
 import { cost } from './cost.js';
-import { example } from './example.js';
 import type { Parameters } from './flags.js';
 import { million } from './million.js';
-import { races, takeOvers } from './races.js';
 import { survival } from './survival.js';
+import { takeOvers } from './takeovers.js';
 import { idle, notices } from './watches.js';
 
-const parts = { races, takeovers: takeOvers, notices, idle, survival, cost, million, example };
+const parts = { takeovers: takeOvers, notices, idle, survival, cost, million };
 
 export { flags } from './flags.js';
 

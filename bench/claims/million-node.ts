@@ -3,7 +3,7 @@
 import type { Contact } from '../../src/index.js';
 import { Disgover, tcp } from '../../test/support/built/disgover.js';
 import { serve } from '../../test/support/processes/child.js';
-import { inFlight } from './nodes.js';
+import { inFlight } from '../../test/support/runs/in-flight.js';
 
 export type Command =
   | { readonly type: 'start'; readonly seeds: readonly Contact[] }

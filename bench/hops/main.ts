@@ -6,9 +6,9 @@ import { terminalLines } from '../../src/cli/hops/terminal.js';
 import type { HopsOptions, HopsResult } from '../../src/testing/index.js';
 import { measureHops } from '../../test/support/built/disgover.js';
 import type { Given } from '../../test/support/runs/flags.js';
+import { progress } from '../../test/support/runs/progress.js';
 import { provenance, record } from '../../test/support/runs/results.js';
 import { UsageError } from '../../test/support/runs/usage-error.js';
-import { progress } from '../lib/progress.js';
 import { passesGate } from './gates.js';
 import { flags, hopsOf } from './options.js';
 

@@ -21,10 +21,10 @@ import {
   type Size,
 } from '../../test/support/member-simulation/scenarios.js';
 import { choices, file, flag, type Given, integer, number, seed } from '../../test/support/runs/flags.js';
+import { progress } from '../../test/support/runs/progress.js';
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { record } from '../../test/support/runs/results.js';
 import { summarize } from '../../test/support/runs/stats.js';
-import { progress } from '../lib/progress.js';
 import { measureWhole, printWhole, type WholeRun } from './whole.js';
 
 const kinds = ['killed', 'silent', 'update', 'loss', 'partition', 'load'] as const;

@@ -1,9 +1,9 @@
 // The requests that an idle owner sends and answers. It runs in virtual time.
 
+import { namesOf, own } from '../../test/long-runs/owners/claims.js';
+import { type Build, current, groupOf, releasedBuild } from '../../test/long-runs/owners/simulated.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { namesOf, own } from './claims.js';
 import type { Parameters } from './flags.js';
-import { type Build, current, groupOf, releasedBuild } from './simulated.js';
 
 const OWNER = 'node-1';
 const SETTLE_MS = 60_000;

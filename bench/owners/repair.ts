@@ -1,10 +1,10 @@
 // The bytes with which a group repairs its replicas after a join, a close and a crash. It runs in virtual time.
 
+import { forEach, namesOf } from '../../test/long-runs/owners/claims.js';
+import { type Build, current, groupOf, releasedBuild } from '../../test/long-runs/owners/simulated.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import type { SimulatedGroup } from '../../test/support/simulated-group.js';
-import { forEach, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
-import { type Build, current, groupOf, releasedBuild } from './simulated.js';
 
 const NODES = 40;
 const NAMES_OF_A_NODE = 25;

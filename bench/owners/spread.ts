@@ -1,12 +1,12 @@
 // How evenly actors spread when all hosts want them at once, and what that costs a call. It runs in virtual time.
 
 import { actors } from '../../src/actors/index.js';
+import { current } from '../../test/long-runs/owners/simulated.js';
 import { exportsOf, packagesOf } from '../../test/support/built/released.js';
 import { type ActorBuild, type Setting, stories } from '../../test/support/competing-hosts.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { median } from '../../test/support/runs/stats.js';
 import type { Parameters } from './flags.js';
-import { current } from './simulated.js';
 
 const ACTORS = 100;
 /** Latencies are random, and another build draws them in another order. */

@@ -3,11 +3,11 @@
 import { compareDistance } from '../../src/base/id/distance.js';
 import { keyOfId } from '../../src/base/id/key.js';
 import { type Disgover, idOf } from '../../src/index.js';
+import { namesOf, own, REPLICAS } from '../../test/long-runs/owners/claims.js';
+import { latencyMs } from '../../test/long-runs/owners/simulated.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { SimulatedGroup } from '../../test/support/simulated-group.js';
-import { namesOf, own, REPLICAS } from './claims.js';
 import type { Parameters } from './flags.js';
-import { latencyMs } from './simulated.js';
 
 const NODES = 20;
 const SETTLE_MS = 40_000;

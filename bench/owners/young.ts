@@ -1,11 +1,11 @@
 // The frames of a claim in a group that has just started, and in a settled one. It runs in virtual time.
 
 import type { Disgover } from '../../src/index.js';
+import { namesOf, own } from '../../test/long-runs/owners/claims.js';
+import { groupOf } from '../../test/long-runs/owners/simulated.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import { meanOf } from '../../test/support/runs/stats.js';
-import { namesOf, own } from './claims.js';
 import type { Parameters } from './flags.js';
-import { groupOf } from './simulated.js';
 
 const NODES = 25;
 const CLAIMS = 2 * NODES;

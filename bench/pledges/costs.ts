@@ -2,11 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Disgover } from '../../test/support/built/disgover.js';
+import { LEASE_MS, NODES, PROVED } from '../../test/support/proved/fleet.js';
 import type { Figure } from '../../test/support/runs/figures.js';
+import { inFlight } from '../../test/support/runs/in-flight.js';
 import { median } from '../../test/support/runs/stats.js';
 import { SimulatedGroup } from '../../test/support/simulated-group.js';
-import { inFlight, startNodes } from '../claims/nodes.js';
-import { LEASE_MS, NODES, PROVED } from './fleet.js';
+import { startNodes } from '../lib/nodes.js';
 
 const WARM_UP_ROUNDS = 8;
 const CLAIMS = 320;

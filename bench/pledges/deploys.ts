@@ -1,10 +1,10 @@
 // Owners and new claims while nodes are replaced, in virtual time.
 
 import type { Disgover } from '../../test/support/built/disgover.js';
+import { Fleet, LEASE_MS, PROVED, STYLES } from '../../test/support/proved/fleet.js';
+import { claimDuring } from '../../test/support/proved/new-claims.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { inFlight } from '../claims/nodes.js';
-import { Fleet, LEASE_MS, PROVED, STYLES } from './fleet.js';
-import { claimDuring } from './new-claims.js';
+import { inFlight } from '../../test/support/runs/in-flight.js';
 
 const NAMES_OF_CLIENT = 100;
 /** By default, a holder has room for about 50,000 contacts of one host. */

@@ -10,9 +10,9 @@ import {
   type Summary,
 } from '../../test/support/built/disgover.js';
 import { flag, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
+import { progress } from '../../test/support/runs/progress.js';
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { UsageError } from '../../test/support/runs/usage-error.js';
-import { progress } from '../lib/progress.js';
 
 export const flags = {
   scenario: text('a file of JSON, or a module that exports scenario; none: 100 entities are found 500 times'),

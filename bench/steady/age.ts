@@ -2,7 +2,7 @@
 
 import type { Disgover, DisgoverOptions } from '../../src/index.js';
 import { exportsOf } from '../../test/support/built/released.js';
-import { inFlight } from '../claims/nodes.js';
+import { inFlight } from '../../test/support/runs/in-flight.js';
 import { costOf, DATA, heapBytes } from './cost.js';
 
 type Package = typeof import('../../src/index.js') &

@@ -1,7 +1,7 @@
 // The cost of one call, in all processes that take part.
 
 import { cpuMsOf } from '../../test/support/processes/processor-time.js';
-import { inFlight } from '../claims/nodes.js';
+import { inFlight } from '../../test/support/runs/in-flight.js';
 
 /** In this order, each call meets the names that the one before has left. */
 export const CALLS = ['register', 'find', 'unregister', 'claim'] as const;

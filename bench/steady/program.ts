@@ -5,8 +5,8 @@ import type { Disgover, DisgoverOptions } from '../../src/index.js';
 import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
 import { exportsOf } from '../../test/support/built/released.js';
 import { serve } from '../../test/support/processes/child.js';
+import { inFlight } from '../../test/support/runs/in-flight.js';
 import { median } from '../../test/support/runs/stats.js';
-import { inFlight } from '../claims/nodes.js';
 import { crash, ended, former } from './age.js';
 import { CALLS, type Call, costOf, DATA, heapBytes, sent } from './cost.js';
 

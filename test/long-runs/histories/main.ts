@@ -14,7 +14,10 @@ export { flags } from './flags.js';
 export async function run(given: Parameters): Promise<void> {
   const parameters = { ...given, seed: given.from ?? given.seed };
   if (parameters.save !== undefined || parameters.replay !== undefined) return runSaved(parameters);
-  if (parameters.released !== undefined) return runMixed(parameters, parameters.released);
+  if (parameters.released !== undefined) {
+    await runMixed(parameters, parameters.released);
+    return;
+  }
   const results: Record<string, { figures: Figure[]; wrong: number[] }> = {};
   for (const name of familiesOf(parameters)) results[name] = await runFamily(families[name], parameters);
   printFigures(results);

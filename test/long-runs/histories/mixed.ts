@@ -6,7 +6,7 @@ import { type FindHistory, historyOf, historyOfSets } from '../../histories/find
 import { titleOf } from '../../histories/history.js';
 import { explain, type Family, run, shrink } from '../../histories/runner.js';
 import { exportsOf, packagesOf } from '../../support/built/released.js';
-import { printFigures } from '../../support/runs/figures.js';
+import { type Figure, printFigures } from '../../support/runs/figures.js';
 import { printTable } from '../../support/runs/report.js';
 import { record } from '../../support/runs/results.js';
 import { UsageError } from '../../support/runs/usage-error.js';
@@ -19,7 +19,7 @@ const VARIANTS = 20;
 
 type FamilyOf = (network: Network) => Family<MixedScene>;
 
-export async function runMixed(parameters: Parameters, folder: string): Promise<void> {
+export async function runMixed(parameters: Parameters, folder: string): Promise<readonly Figure[]> {
   const { seed: first, seeds, trace } = parameters;
   const name = parameters.family?.join() ?? 'finds';
   if (name !== 'finds' && name !== 'sets')
@@ -93,6 +93,7 @@ export async function runMixed(parameters: Parameters, folder: string): Promise<
   ];
   printFigures({ histories: { figures } });
   record(parameters.json, { bench: 'histories', parameters, figures, wrong });
+  return figures;
 }
 
 /** The same fault may show in a find or in `register`, and during the faults or after them. */

@@ -2,11 +2,11 @@
 // why it is not ready, and take actors again once it is unblocked.
 
 import { chooser } from '../../support/choose.js';
+import { machineTime } from '../../support/processes/machine-time.js';
 import type { CutOptions } from '../../support/processes/process-group.js';
 import type { Figure } from '../../support/runs/figures.js';
 import type { Parameters } from './flags.js';
 import { ADDRESSES, count, eventually, type Hosts } from './hosts.js';
-import { machineNow } from './journal.js';
 import type { Reply } from './list-app.js';
 import { LEASE_MS, withListSite } from './list-site.js';
 
@@ -71,7 +71,7 @@ async function blockOne(hosts: Hosts, round: number, block: CutOptions, seed: nu
 }
 
 async function leasesOf(wait: Promise<unknown>): Promise<number> {
-  const from = machineNow();
+  const from = machineTime();
   await wait;
-  return (machineNow() - from) / LEASE_MS;
+  return (machineTime() - from) / LEASE_MS;
 }

@@ -6,9 +6,9 @@ import { constants, getPriority, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Child, CROWDED } from '../../support/processes/child.js';
+import { machineTime } from '../../support/processes/machine-time.js';
 import { loopbackHosts, ProcessGroup } from '../../support/processes/process-group.js';
 import { root } from '../../support/programs.js';
-import { machineNow } from './journal.js';
 import type { Calls } from './program.js';
 
 export const ADDRESSES = loopbackHosts(5);
@@ -120,7 +120,7 @@ export async function eventually<Result>(
   what: string,
   attempt: () => Promise<Result | false | undefined>,
 ): Promise<Result> {
-  for (const endAt = machineNow() + WAIT_MS; machineNow() < endAt; await sleep(POLL_MS)) {
+  for (const endAt = machineTime() + WAIT_MS; machineTime() < endAt; await sleep(POLL_MS)) {
     const result = await attempt();
     if (result) return result;
   }

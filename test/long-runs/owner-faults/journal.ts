@@ -21,8 +21,6 @@ export interface Tenure {
   readonly to: number;
 }
 
-export const machineNow = (): number => Number(process.hrtime.bigint()) / 1e6;
-
 export function readJournals(folder: string): Check[] {
   return readdirSync(folder)
     .filter((file) => file.endsWith('.journal'))

@@ -3,10 +3,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chooser } from '../../support/choose.js';
+import { machineTime } from '../../support/processes/machine-time.js';
 import { faults } from './faults.js';
 import type { Parameters } from './flags.js';
 import { ADDRESSES, count, Hosts } from './hosts.js';
-import { machineNow, overlapsOf, readJournals, type Tenure, tenuresOf } from './journal.js';
+import { overlapsOf, readJournals, type Tenure, tenuresOf } from './journal.js';
 
 const LEASE_MS = 10_000;
 const DURATIONS_MS = [0.6, 1, 1.3, 2].map((leases) => leases * LEASE_MS);
@@ -67,10 +68,10 @@ async function play(given: Parameters, hosts: Hosts): Promise<Step[]> {
   const steps: Step[] = [];
   await hosts.replace(ADDRESSES);
   let owners = await ownersOnceRecovered(hosts, 'the start');
-  const endAt = machineNow() + 1_000 * (given.seconds ?? 600);
+  const endAt = machineTime() + 1_000 * (given.seconds ?? 600);
   for (;;)
     for (const [kind, fault] of Object.entries(faults)) {
-      const at = machineNow();
+      const at = machineTime();
       if (at >= endAt) return steps;
       const owner = choose(owners);
       const ms = choose(DURATIONS_MS);
@@ -78,15 +79,15 @@ async function play(given: Parameters, hosts: Hosts): Promise<Step[]> {
       while (others.length < ADDRESSES.length - 1)
         others.push(choose(ADDRESSES.filter((host) => host !== owner && !others.includes(host))));
       await fault({ hosts, owner, others, ms, choose });
-      const repairedAt = machineNow();
+      const repairedAt = machineTime();
       owners = await ownersOnceRecovered(hosts, kind);
-      steps.push({ at, kind, owner, ms, recoveryMs: machineNow() - repairedAt });
+      steps.push({ at, kind, owner, ms, recoveryMs: machineTime() - repairedAt });
     }
 }
 
 /** Waits until all hosts are ready and all names are owned. Resolves to the host of each name. */
 async function ownersOnceRecovered(hosts: Hosts, cause: string): Promise<string[]> {
-  for (const endAt = machineNow() + RECOVERY_MS; machineNow() < endAt; ) {
+  for (const endAt = machineTime() + RECOVERY_MS; machineTime() < endAt; ) {
     await sleep(POLL_MS);
     const owners = new Map<string, string>();
     for (const host of ADDRESSES)

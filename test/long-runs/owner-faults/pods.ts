@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentProcess } from '../../support/processes/agent-process.js';
 import { CROWDED } from '../../support/processes/child.js';
+import { machineTime } from '../../support/processes/machine-time.js';
 import { loopbackHosts } from '../../support/processes/process-group.js';
 import type { Repair } from '../../support/simulated-group.js';
 import { eventually, GROUP, type Hosts, request, seedOf } from './hosts.js';
-import { machineNow } from './journal.js';
 
 export const POD_ADDRESSES = loopbackHosts(60);
 export const NODES = [0, 1, 2];
@@ -66,9 +66,9 @@ export class Pods {
   async deployNodes(): Promise<void> {
     for (const node of NODES) {
       const agent = this.#agents[node] as AgentProcess;
-      const from = machineNow();
+      const from = machineTime();
       await this.#hosts.group.shutDown(agent);
-      this.longestStopMs = Math.max(this.longestStopMs, machineNow() - from);
+      this.longestStopMs = Math.max(this.longestStopMs, machineTime() - from);
       if (agent.process.exitCode !== 0)
         throw new Error(`a listening node has ended with ${agent.process.exitCode}`);
       await this.#bringBack(node, 'move');

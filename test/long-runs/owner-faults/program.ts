@@ -3,7 +3,8 @@
 import { appendFileSync } from 'node:fs';
 import { type ClaimResult, Disgover } from 'disgover';
 import { serveCalls } from '../../support/processes/child.js';
-import { type Check, machineNow } from './journal.js';
+import { machineTime } from '../../support/processes/machine-time.js';
+import type { Check } from './journal.js';
 
 const CHECK_MS = 50;
 /** A longer gap between two checks was a pause. */
@@ -22,12 +23,12 @@ const claims = new Map<string, { readonly name: string; readonly result: ClaimRe
 let wins = 0;
 
 function check(journal: string): void {
-  const before = machineNow();
+  const before = machineTime();
   const owned: Record<string, string> = {};
   for (const [key, { name, result }] of claims)
     if (result.stillOwns()) owned[key] = name;
     else claims.delete(key);
-  const line: Check = { before, after: machineNow(), owned };
+  const line: Check = { before, after: machineTime(), owned };
   // The write is synchronous, so that SIGKILL loses nothing.
   if (claims.size > 0) appendFileSync(journal, `${JSON.stringify(line)}\n`);
 }
@@ -45,10 +46,10 @@ function start({ example, journal, env, waitsAfterPause }: Setup): void {
     return result;
   } as typeof claim;
 
-  let tickedAt = machineNow();
+  let tickedAt = machineTime();
   let checksFrom = 0;
   setInterval(() => {
-    const now = machineNow();
+    const now = machineTime();
     if (waitsAfterPause && now > tickedAt + PAUSE_MS) checksFrom = now + PAUSE_MS;
     tickedAt = now;
     if (now >= checksFrom) check(journal);

@@ -4,10 +4,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Choose, chooser } from '../../support/choose.js';
+import { machineTime } from '../../support/processes/machine-time.js';
 import type { Figure } from '../../support/runs/figures.js';
 import type { Parameters } from './flags.js';
 import { count, eventually } from './hosts.js';
-import { machineNow, overlapsOf, readJournals, type Tenure, tenuresOf } from './journal.js';
+import { overlapsOf, readJournals, type Tenure, tenuresOf } from './journal.js';
 import { withEmptyListSite } from './list-site.js';
 import { ListWriter } from './list-writer.js';
 import { NODES, POD_ADDRESSES, Pods } from './pods.js';
@@ -74,17 +75,17 @@ export function scaling(given: Parameters, folder: string) {
     const pickHost = () => pick(pods.ready.length > 0 ? pods.ready : pods.hostAddresses);
 
     async function write(step: Step): Promise<void> {
-      const [at, sentAt] = [Date.now(), machineNow()];
+      const [at, sentAt] = [Date.now(), machineTime()];
       const room = ++step.sent % NEW_ROOM_EVERY === 0 ? `new-${steps.length}-${step.sent}` : pick(BUSY_ROOMS);
       await writer.write(pickHost(), room, 'item', (why) => step.failures.push(`${at} ${why}`));
-      step.slowestMs = Math.max(step.slowestMs, machineNow() - sentAt);
+      step.slowestMs = Math.max(step.slowestMs, machineTime() - sentAt);
     }
 
     async function play(kind: string, action: () => Promise<unknown>): Promise<void> {
       for (const room of BUSY_ROOMS)
         await eventually(`${room} to respond`, () => writer.write(pickHost(), room));
       await hosts.untilReady(pods.hostAddresses);
-      const step: Step = { kind, from: machineNow(), to: Infinity, sent: 0, slowestMs: 0, failures: [] };
+      const step: Step = { kind, from: machineTime(), to: Infinity, sent: 0, slowestMs: 0, failures: [] };
       steps.push(step);
       const requests: Promise<void>[] = [];
       const clients = setInterval(() => requests.push(write(step)), WRITE_MS);
@@ -92,14 +93,14 @@ export function scaling(given: Parameters, folder: string) {
         .then(() => sleep(SETTLE_MS))
         .finally(() => clearInterval(clients));
       await Promise.all(requests);
-      step.to = machineNow();
+      step.to = machineTime();
       console.log(`${Date.now()} ${kind}: ${step.failures.length} of ${step.sent} requests have failed`);
       if (kinds[kind]?.spares.includes('failures'))
         for (const why of step.failures.slice(0, 10)) console.log(`  ${why}`);
     }
 
     return pods.run(async () => {
-      for (const endAt = machineNow() + 1_000 * (given.seconds ?? 300); machineNow() < endAt; )
+      for (const endAt = machineTime() + 1_000 * (given.seconds ?? 300); machineTime() < endAt; )
         for (const [name, kind] of Object.entries(kinds)) await play(name, () => kind.play(pods, choose));
       await hosts.replace(pods.hostAddresses);
       await hosts.untilReady(pods.hostAddresses);

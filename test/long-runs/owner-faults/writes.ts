@@ -5,9 +5,9 @@
 
 import { chooser } from '../../support/choose.js';
 import type { HeldBytes } from '../../support/delaying-proxy.js';
+import { machineTime } from '../../support/processes/machine-time.js';
 import type { Parameters } from './flags.js';
 import { ADDRESSES, count, eventually, type Hosts } from './hosts.js';
-import { machineNow } from './journal.js';
 import { withListSite } from './list-site.js';
 import { ListWriter } from './list-writer.js';
 
@@ -55,7 +55,7 @@ export function writes(driver: 'pg' | 'ioredis', given: Parameters, folder: stri
       WRITE_MS,
     );
     try {
-      for (const endAt = machineNow() + 1_000 * (given.seconds ?? 100); machineNow() < endAt; )
+      for (const endAt = machineTime() + 1_000 * (given.seconds ?? 100); machineTime() < endAt; )
         for (const [kind, fault] of Object.entries(faults)) {
           await play(fault);
           played.push(kind);

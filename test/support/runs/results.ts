@@ -6,7 +6,7 @@ import { arch, cpus, platform, release, totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
 export interface Provenance {
-  /** The command, after `npm run bench --`. */
+  /** The command, after `npm run bench --` or `npm run long --`. */
   readonly command: string;
   /** Of the repository; with `+` where files differ from it. Absent outside of one. */
   readonly commit?: string;

@@ -1,0 +1,145 @@
+// The process of one host of rooms, of a standby, or of a bare proxy. It may run release 0.5.0, which has no `attach`.
+
+import { once } from 'node:events';
+import { openSync, writeSync } from 'node:fs';
+import { Agent, createServer, type IncomingMessage, type ServerResponse, request as send } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { WebSocketServer } from 'ws';
+import type { Actors } from '../../../src/actors/index.js';
+import type { Contact, Disgover, DisgoverOptions } from '../../../src/index.js';
+import { exportsOf } from '../../support/built/released.js';
+import { serveCalls } from '../../support/processes/child.js';
+import { machineTime } from '../../support/processes/machine-time.js';
+import { roomsOnRedis } from './on-redis.js';
+import { limitProcessor, usedMs } from './quota.js';
+
+type Package = typeof import('../../../src/index.js') &
+  typeof import('../../../src/actors/index.js') &
+  typeof import('../../../transports/tcp/index.js');
+
+export type GroupOptions = Pick<DisgoverOptions, 'replicas' | 'quorum' | 'maxLeaseMs'>;
+
+interface Ports {
+  readonly node: number;
+  readonly http: number;
+}
+
+const [folder, host] = process.argv.slice(2) as [string, string];
+const loading = exportsOf<Package>(folder, ['', '/actors', '/transports/tcp']);
+const server = createServer();
+let ports: Ports = { node: 0, http: 0 };
+let lostRooms = 0;
+let handlerMs = 0;
+let node: Disgover;
+let rooms: Actors<unknown> | undefined;
+
+const nameOf = ({ url = '' }: IncomingMessage) => url.slice(1);
+
+/** What an application does for each POST. */
+function work(): void {
+  for (const until = performance.now() + handlerMs; performance.now() < until; );
+}
+
+async function listen(): Promise<string> {
+  await once(server.listen(ports.http, host), 'listening');
+  return `http://${host}:${(server.address() as AddressInfo).port}`;
+}
+
+const calls = {
+  load: async (_: undefined) => void (await loading),
+
+  usePorts(given: Ports) {
+    ports = given;
+  },
+
+  setHandlerMs(ms: number) {
+    handlerMs = ms;
+  },
+
+  async join({ seeds, ...options }: { seeds: readonly Contact[] } & GroupOptions) {
+    const { Disgover, tcp } = await loading;
+    node = await Disgover.start({
+      transport: tcp({ host, port: ports.node }),
+      replicas: 3,
+      ...options,
+      ...(seeds.length > 0 ? { seeds } : { expect: options.quorum ?? 1 }),
+    });
+    return node.contact;
+  },
+
+  /** Resolves to its URL. Each entry of the journal is written at once, so that it outlives a kill. */
+  async host(journal: string | undefined) {
+    const file = journal === undefined ? undefined : openSync(journal, 'a');
+    const write = (entry: object) =>
+      file && writeSync(file, `${JSON.stringify({ ...entry, at: machineTime() })}\n`);
+    const url = await listen();
+    rooms = (await loading).actors(node, {
+      prefix: 'room/',
+      url,
+      activate: (name) => write({ type: 'started', name }),
+      deactivate: (_room, { name, reason }) => write({ type: reason === 'lost' ? 'lost' : 'stopped', name }),
+    });
+    rooms.on('failed', () => {});
+    rooms.on('deactivated', ({ reason }) => {
+      if (reason === 'lost') lostRooms++;
+    });
+    const sockets = new WebSocketServer({ noServer: true });
+    const onRequest = async (request: IncomingMessage, response: ServerResponse) => {
+      const body = await text(request).catch(() => undefined);
+      if (body === undefined) return;
+      work();
+      write({ type: 'posted', name: nameOf(request), number: body.trim() });
+      response.setHeader('bytes', body.length).end('ok');
+    };
+    const onUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) =>
+      sockets.handleUpgrade(request, socket, head, (ws) => ws.on('error', () => {}));
+    const { attach, route, upgrade } = rooms;
+    if (attach !== undefined) attach(server.on('request', onRequest).on('upgrade', onUpgrade), nameOf);
+    else {
+      server.on('request', (...given) => route(nameOf(given[0]), ...given, () => onRequest(...given)));
+      server.on('upgrade', (...given) => upgrade(nameOf(given[0]), ...given, () => onUpgrade(...given)));
+    }
+    return url;
+  },
+
+  /** Rooms whose owners are in the Redis at this port. Resolves to its URL. */
+  async hostOnRedis(port: number) {
+    const url = await listen();
+    server.on('request', await roomsOnRedis(port, url, work));
+    return url;
+  },
+
+  lostRooms: (_: undefined) => lostRooms,
+  usedMs: (_: undefined) => usedMs(),
+  limit: limitProcessor,
+
+  /** The least that a proxy in Node.js does. Resolves to its URL. */
+  proxy(target: string) {
+    const { hostname, port } = new URL(target);
+    const agent = new Agent({ keepAlive: true });
+    server.on('request', (request, response) => {
+      const { method, url: path, headers } = request;
+      const outgoing = send({ agent, hostname, port, method, path, headers }, (answer) =>
+        answer.pipe(response.writeHead(answer.statusCode as number, answer.headers)),
+      );
+      request.pipe(outgoing.on('error', () => response.destroy()));
+    });
+    return listen();
+  },
+
+  /** Resolves to the time at which this process has got the job. */
+  standBy: (_: undefined) => node.claim({ name: 'job' }, { wait: true, leaseMs: 5_000 }).then(machineTime),
+
+  /** As the guide does at SIGTERM. */
+  async close(_: undefined) {
+    await rooms?.drain();
+    if (server.listening) await once(server.close(), 'close');
+    await node.close();
+  },
+};
+
+export type Calls = typeof calls;
+
+serveCalls(calls);

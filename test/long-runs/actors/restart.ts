@@ -1,0 +1,44 @@
+// Hosts behind nginx crash and restart.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { machineTime } from '../../support/processes/machine-time.js';
+import type { Figure } from '../../support/runs/figures.js';
+import { summarize } from '../../support/runs/stats.js';
+import { journalOf, runningIn } from '../owners/journal.js';
+import { failuresOf } from './figures.js';
+import type { Parameters } from './flags.js';
+import { withProcesses } from './processes.js';
+import { FIRST_HOSTS, type Host, Site } from './site.js';
+
+const RESTARTS = 3;
+const DOWN_MS = 1_000;
+const RECOVERY_MS = 15_000;
+
+export function restart(parameters: Parameters): Promise<Figure[]> {
+  return withProcesses(FIRST_HOSTS + RESTARTS, async (processes, group) => {
+    const site = new Site(group, processes);
+    const kills: { rooms: ReadonlySet<string>; at: number; downMs: number }[] = [];
+    const [{ posts, reconnects }, figures] = await site.play(parameters, async () => {
+      for (let i = 0; i < RESTARTS; i++) {
+        const victim = site.serving[0] as Host;
+        const rooms = new Set(runningIn(journalOf(victim)));
+        await site.restart(victim, DOWN_MS);
+        const at = victim.killedAt as number;
+        kills.push({ rooms, at, downMs: machineTime() - at });
+        await sleep(RECOVERY_MS);
+      }
+    });
+    // Sockets that only led through the killed host are back at once, and do not count.
+    const backAfterMs = reconnects.flatMap(({ room, closedAt, openedAt }) => {
+      const kill = kills.findLast(({ at }) => at <= closedAt);
+      return kill?.rooms.has(room) ? [openedAt - kill.at] : [];
+    });
+    return [
+      ...figures,
+      ...failuresOf(posts),
+      { name: 'slowest restart', value: Math.max(...kills.map(({ downMs }) => downMs)) / 1_000, unit: 's' },
+      { name: "sockets of the killed hosts' rooms", value: backAfterMs.length, unit: '', least: 1 },
+      { name: '  95 % are back after', value: summarize(backAfterMs).p95 / 1_000, unit: 's', most: 2.5 },
+    ];
+  });
+}

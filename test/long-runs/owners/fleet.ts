@@ -1,0 +1,163 @@
+// The hosts of `deploy` and `quorum`: which of them serve, what they claim and find, and their journals.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
+import { shuffle } from '../../support/choose.js';
+import type { Cut } from '../../support/processes/firewall.js';
+import { machineTime } from '../../support/processes/machine-time.js';
+import { loopbackHosts, ProcessGroup } from '../../support/processes/process-group.js';
+import { deal, namesOf } from './claims.js';
+import type { Parameters } from './flags.js';
+import { HostProcess } from './host-process.js';
+import { type Journal, journalOf, runningIn } from './journal.js';
+
+const SEEDS = 3;
+/** After each step, this many drawn names are found, and as many others are claimed. */
+const DRAWN = 50;
+/** All hosts together make this many calls of one batch at once, since they share one machine. */
+const IN_FLIGHT = 256;
+
+export interface Member {
+  readonly process: HostProcess;
+  readonly journal: string;
+  killedAt?: number;
+}
+
+export interface FleetOptions extends Pick<Parameters, 'actors' | 'rate' | 'lease' | 'seed'> {
+  /** All processes of the story. */
+  readonly processes: number;
+  readonly hasFirewall: boolean;
+  readonly quorum?: number;
+}
+
+export class Fleet {
+  /** The hosts that serve, the oldest first. */
+  serving: Member[] = [];
+  slowestCloseMs = 0;
+  readonly #options: FleetOptions;
+  readonly #names: readonly string[];
+  readonly #random: SeededRandom;
+  readonly #hosts: readonly string[];
+  readonly #group: ProcessGroup;
+  readonly #members: Member[] = [];
+  readonly #folder = mkdtempSync(join(tmpdir(), 'disgover-owners-'));
+  #added = 0;
+
+  constructor(options: FleetOptions) {
+    const { actors, processes, hasFirewall, seed } = options;
+    this.#options = options;
+    this.#names = namesOf(actors);
+    this.#random = new SeededRandom(seed);
+    this.#hosts = hasFirewall ? loopbackHosts(processes) : [];
+    this.#group = new ProcessGroup({ hosts: this.#hosts, hasOwnSources: true });
+  }
+
+  get journals(): Journal[] {
+    return this.#members.map(journalOf);
+  }
+
+  /** The names that run at some host. */
+  get running(): Set<string> {
+    return new Set(this.serving.map(journalOf).flatMap(runningIn));
+  }
+
+  /** Distinct hosts, in a random order. */
+  some(count: number): Member[] {
+    return shuffle([...this.serving], this.#random).slice(0, count);
+  }
+
+  /** Starts all processes of the story. Beside busy nodes, each would need many seconds to load. */
+  async loadAll(): Promise<void> {
+    for (let i = 0; i < this.#options.processes; i++) {
+      const journal = join(this.#folder, `${i}.journal`);
+      writeFileSync(journal, '');
+      this.#members.push({ process: await HostProcess.load(this.#group, this.#hosts[i]), journal });
+    }
+  }
+
+  /** The nodes of the next processes join at once, and each starts its load. */
+  async add(count: number): Promise<Member[]> {
+    const { actors, rate, lease, quorum } = this.#options;
+    const added = this.#members.slice(this.#added, this.#added + count);
+    this.#added += count;
+    const start = async ({ process, journal }: Member) => {
+      const seed = this.#random.integer(2 ** 32);
+      await process.start(
+        this.some(SEEDS).map((member) => member.process),
+        quorum,
+      );
+      await process.child.call('work', { journal, actors, rate, leaseMs: lease, seed });
+    };
+    await Promise.all(added.map(start));
+    this.serving = [...this.serving, ...added];
+    return added;
+  }
+
+  /** The hosts close at once. */
+  async close(leaving: readonly Member[]): Promise<void> {
+    this.serving = this.serving.filter((member) => !leaving.includes(member));
+    const times = await Promise.all(leaving.map(({ process }) => process.close()));
+    this.slowestCloseMs = Math.max(this.slowestCloseMs, ...times);
+  }
+
+  kill(victim: Member): void {
+    this.serving = this.serving.filter((member) => member !== victim);
+    void this.#group.kill(victim.process.child);
+    victim.killedAt = machineTime();
+  }
+
+  /** Cuts off the host with the most actors. Meanwhile the other hosts claim these. */
+  async cutOff(ms: number): Promise<void> {
+    const { victim, names } = this.serving
+      .map((member) => ({ victim: member, names: runningIn(journalOf(member)) }))
+      .reduce((most, one) => (one.names.length > most.names.length ? one : most));
+    await this.whileCutOff([victim], 'drop', ms, (others) => spread(others, 'claimAll', names));
+  }
+
+  /** Separates these hosts from the others for `ms`, and waits for the work that starts then. */
+  async whileCutOff(
+    victims: readonly Member[],
+    how: Cut['how'],
+    ms: number,
+    work: (others: readonly Member[]) => Promise<unknown>,
+  ): Promise<void> {
+    const others = this.serving.filter((member) => !victims.includes(member));
+    const { dropped } = this.#group;
+    const heal = this.#group.cutOff(
+      victims.map(({ process }) => process.host),
+      { how },
+    );
+    await Promise.all([work(others), sleep(ms).then(heal)]);
+    if (this.#group.dropped === dropped) throw new Error('the firewall has stopped no packet');
+  }
+
+  /** These hosts claim each name that runs nowhere. */
+  async fill(heirs: readonly Member[]): Promise<void> {
+    const { running } = this;
+    const free = this.#names.filter((name) => !running.has(name));
+    await spread(heirs, 'claimAll', free);
+  }
+
+  /** Finds and claims drawn names. Nearly all of them have a live owner. */
+  async probe(): Promise<void> {
+    const drawn = shuffle([...this.#names], this.#random).slice(0, 2 * DRAWN);
+    const [toFind, toClaim] = deal(drawn, 2) as [string[], string[]];
+    await Promise.all([spread(this.serving, 'findAll', toFind), spread(this.serving, 'claimAll', toClaim)]);
+  }
+
+  async end(): Promise<void> {
+    await this.#group.close();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+}
+
+async function spread(members: readonly Member[], call: 'claimAll' | 'findAll', names: readonly string[]) {
+  const hands = deal(names, members.length);
+  const width = Math.ceil(IN_FLIGHT / members.length);
+  await Promise.all(
+    members.map(({ process }, i) => process.child.call(call, { names: hands[i] as string[], width })),
+  );
+}

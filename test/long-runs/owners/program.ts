@@ -1,0 +1,95 @@
+// The process of one host in `deploy`, `quorum` and `close`.
+
+import { openSync, writeSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Contact, Disgover } from '../../../src/index.js';
+import { exportsOf } from '../../support/built/released.js';
+import { serveCalls } from '../../support/processes/child.js';
+import { machineTime } from '../../support/processes/machine-time.js';
+import { ActorHost } from './actor-host.js';
+import { forEach, namesOf, own, REPLICAS } from './claims.js';
+
+type Package = typeof import('../../../src/index.js') & typeof import('../../../transports/tcp/index.js');
+
+/** What a find or claim came to, and how long it took. */
+export interface Timed {
+  readonly outcome: 'yes' | 'no' | 'rejected';
+  readonly ms: number;
+}
+
+/** Names, and how many of their calls run at once. */
+interface Batch {
+  readonly names: readonly string[];
+  readonly width: number;
+}
+
+/** Timed calls of one kind that a process makes at once. */
+const IN_FLIGHT = 1;
+
+let loaded: Package;
+let node: Disgover;
+let actors: ActorHost | undefined;
+
+async function timeEach(names: string[], call: (name: string) => Promise<boolean>): Promise<Timed[]> {
+  const results: Timed[] = [];
+  const time = async (name: string) => {
+    const startedAt = machineTime();
+    const outcome = await call(name).then(
+      (isSo) => (isSo ? 'yes' : 'no'),
+      () => 'rejected' as const,
+    );
+    results.push({ outcome, ms: machineTime() - startedAt });
+  };
+  await forEach(names, time, IN_FLIGHT);
+  return results;
+}
+
+const calls = {
+  async load({ folder }: { folder: string }) {
+    loaded = await exportsOf<Package>(folder, ['', '/transports/tcp']);
+  },
+
+  async start({
+    host,
+    seeds,
+    quorum,
+  }: {
+    host: string;
+    seeds: readonly Contact[];
+    quorum: number | undefined;
+  }) {
+    node = await loaded.Disgover.start({
+      transport: loaded.tcp({ host }),
+      ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
+      replicas: REPLICAS,
+      ...(quorum !== undefined && { quorum }),
+    });
+    return node.contact;
+  },
+
+  /** Starts the load. Each entry of the journal is written at once, so that it outlives a kill. */
+  async work(given: { journal: string; actors: number; rate: number; leaseMs: number; seed: number }) {
+    const file = openSync(given.journal, 'a');
+    const write = (entry: object) => writeSync(file, `${JSON.stringify(entry)}\n`);
+    actors = new ActorHost(node, { now: machineTime, sleep }, write, given.leaseMs);
+    void actors.work({ ...given, names: namesOf(given.actors) });
+  },
+
+  claimAll: async ({ names, width }: Batch) => actors?.claimAll(names, width),
+  findAll: async ({ names, width }: Batch) => actors?.findAll(names, width),
+
+  own: (count: number) => own(node, namesOf(count)),
+  timeFinds: (names: string[]) => timeEach(names, async (name) => (await node.find({ name })) !== undefined),
+  timeClaims: (names: string[]) => timeEach(names, async (name) => (await node.claim({ name })).isMine),
+
+  /** Resolves to the milliseconds that it took. */
+  async close(_: undefined) {
+    const startedAt = machineTime();
+    await (actors ?? node).close();
+    return machineTime() - startedAt;
+  },
+};
+
+export type Calls = typeof calls;
+
+serveCalls(calls);
