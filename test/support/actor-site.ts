@@ -20,7 +20,6 @@ export type SiteHost = Place & { readonly rooms: Awaited<ReturnType<Application>
 export class ActorSite {
   /** The hosts to which a load balancer would send new requests, the oldest first. */
   readonly serving: SiteHost[] = [];
-  readonly drainsMs: number[] = [];
   readonly #application: Application;
   readonly #all: Place[] = [];
   #turn = 0;
@@ -54,9 +53,7 @@ export class ActorSite {
   /** Shuts the oldest host down as the guide says. */
   async remove(): Promise<void> {
     const { node, server, rooms } = this.serving.shift() as SiteHost;
-    const startedAt = performance.now();
     await rooms.drain();
-    this.drainsMs.push(performance.now() - startedAt);
     await once(server.close(), 'close');
     await node.close();
   }

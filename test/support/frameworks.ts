@@ -25,7 +25,6 @@ import { runRecipe } from './recipes.js';
 
 export interface Outcome {
   readonly requests: number;
-  readonly slowestDrainMs: number;
 }
 
 interface Counter {
@@ -46,7 +45,7 @@ async function deploy(
   try {
     const counted = (work: () => Promise<unknown>) => () => work().then(() => sleep(10, requests++));
     await site.deployUnder(clientsOf(site).map(counted), hosts);
-    return { requests, slowestDrainMs: Math.max(...site.drainsMs) };
+    return { requests };
   } finally {
     await site.close();
   }
