@@ -1,4 +1,5 @@
-// What programs, scripts and files of earlier releases rely on. Each release has made its own fixtures.
+// What programs, scripts and files of earlier releases rely on. Each release has made its own fixtures. The newest
+// interface includes the earlier ones.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -24,9 +25,9 @@ const readJson = (name: string) => JSON.parse(readFileSync(fixture(name), 'utf8'
 const start = (options: Partial<DisgoverOptions> = {}) =>
   Disgover.start({ transport: memory({ network: new Hub() }), ...options });
 
-function itKeepsInterfaceOf(release: string): void {
-  const released = readJson(`${release}/interface.json`);
+const released = readJson('0.8.0/interface.json');
 
+describe('the released interface of nodes and commands', () => {
   for (const [entry, names] of Object.entries<string[]>(released.values)) {
     it(`keeps the exports of ${entry}`, async () => {
       expect(Object.keys(await import(entry))).to.include.members(names);
@@ -58,7 +59,7 @@ function itKeepsInterfaceOf(release: string): void {
       expect(flagsOf(command)).to.include.members(flags);
     });
   }
-}
+});
 
 /** Also the subcommands, and their flags behind their names. */
 function flagsOf({ options, commands }: Command): string[] {
@@ -69,8 +70,6 @@ function flagsOf({ options, commands }: Command): string[] {
 }
 
 describe('compatibility with release 0.1.0', () => {
-  itKeepsInterfaceOf('0.1.0');
-
   it('reads a key, and the nodes of a snapshot as seeds', async () => {
     const identity = await loadIdentity(fileURLToPath(fixture('0.1.0/node.key')));
     const { nodes }: Snapshot = readJson('0.1.0/snapshot.json');
@@ -81,46 +80,51 @@ describe('compatibility with release 0.1.0', () => {
   });
 });
 
-for (const release of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'])
-  describe(`compatibility with release ${release}`, () => {
-    const { keys, routes, clientMethods, limits: limitNames } = readJson(`${release}/interface.json`);
-    itKeepsInterfaceOf(release);
+describe('the released interface of agents and limits', () => {
+  const { keys, clientMethods, metrics, limits: limitNames } = released;
+  const routes = [...released.routes, ...readJson('0.2.0/routes.json')];
 
-    it("keeps the keys of the agent's configuration, and the methods of its client", () => {
-      expect(keyNames).to.include.members(keys);
-      expect(Object.getOwnPropertyNames(AgentClient.prototype)).to.include.members(clientMethods);
-    });
-
-    it('keeps the keys of the limits', () => {
-      expect(limits).to.include.keys(limitNames);
-    });
-
-    it('keeps the routes of the agent', async () => {
-      const transport = memory({ network: new Hub() });
-      const agent = await startAgent({ node: { transport }, http: { host: '127.0.0.1', port: 0 } });
-      try {
-        const app = makeApp(Object.create(agent) as HttpDeps);
-        // Each parameter gets a value: `:id` becomes `id`, and `:state{pass|warn}` becomes `pass`.
-        const lost = routes.filter((route: string) => {
-          const [method = '', path = ''] = route.replace(/:\w+\{(\w+).*?\}|:(\w+)/g, '$1$2').split(' ');
-          return app.patternOf(method, path) === undefined;
-        });
-        expect(lost).to.deep.equal([]);
-      } finally {
-        await agent.close();
-      }
-    });
+  it("keeps the keys of the agent's configuration, and the methods of its client", () => {
+    expect(keyNames).to.include.members(keys);
+    expect(Object.getOwnPropertyNames(AgentClient.prototype)).to.include.members(clientMethods);
   });
 
-const nodeOptionsOfExample = {
-  '0.7.0': { heldBytes: 67_108_864 },
-  '0.8.0': { maxLeaseMs: 10_000, maxSessions: 4_096 },
+  it('keeps the keys of the limits', () => {
+    expect(limits).to.include.keys(limitNames);
+  });
+
+  it('keeps the routes of the agent', async () => {
+    const transport = memory({ network: new Hub() });
+    const agent = await startAgent({ node: { transport }, http: { host: '127.0.0.1', port: 0 } });
+    try {
+      const app = makeApp(Object.create(agent) as HttpDeps);
+      // Each parameter gets a value: `:id` becomes `id`, and `:state{pass|warn}` becomes `pass`.
+      const lost = routes.filter((route: string) => {
+        const [method = '', path = ''] = route.replace(/:\w+\{(\w+).*?\}|:(\w+)/g, '$1$2').split(' ');
+        return app.patternOf(method, path) === undefined;
+      });
+      expect(lost).to.deep.equal([]);
+    } finally {
+      await agent.close();
+    }
+  });
+
+  it('keeps the names and types of the metrics', () =>
+    withAgents(1, {}, async ([agent]) => {
+      const text = await (await fetch(`${agent.http}/metrics`)).text();
+      // Only Linux counts the open descriptors.
+      const expected = metrics.filter((metric: string) => !metric.startsWith('process_open_fds'));
+      expect(text.match(/(?<=^# TYPE ).+/gm)).to.include.members(expected);
+    }));
+});
+
+const examples = {
+  '0.7.0': { nodeOptions: { heldBytes: 67_108_864 }, laterKeys: ['max_lease', 'max_sessions'] },
+  '0.8.0': { nodeOptions: { maxLeaseMs: 10_000, maxSessions: 4_096 }, laterKeys: [] },
 };
 
-for (const [release, nodeOptions] of Object.entries(nodeOptionsOfExample))
+for (const [release, { nodeOptions, laterKeys }] of Object.entries(examples))
   describe(`an agent that was set up for release ${release}`, () => {
-    const { keys, metrics } = readJson(`${release}/interface.json`);
-
     it('reads the example configuration with every key turned on', () =>
       withDataFolder(async (path) => {
         writeFileSync(
@@ -130,16 +134,8 @@ for (const [release, nodeOptions] of Object.entries(nodeOptionsOfExample))
         const { files } = await readConfigFiles({ file: { path, name: '--config' } });
         const { problems, written, settings } = readSettings({ files, environment: {}, flags: {} });
         expect(problems).to.deep.equal([]);
-        expect([...written.keys()]).to.have.members(keys);
+        expect([...written.keys(), ...laterKeys]).to.have.members(released.keys);
         expect(declaredOptions('node', settings)).to.include(nodeOptions);
-      }));
-
-    it('keeps the names and types of its metrics', () =>
-      withAgents(1, {}, async ([agent]) => {
-        const text = await (await fetch(`${agent.http}/metrics`)).text();
-        // Only Linux counts the open descriptors.
-        const expected = metrics.filter((metric: string) => !metric.startsWith('process_open_fds'));
-        expect(text.match(/(?<=^# TYPE ).+/gm)).to.include.members(expected);
       }));
   });
 
