@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { framesOfActors } from '../support/actor-frames.js';
+import { framesOfActors } from './actor-frames.js';
 
 describe('the frames of actors', () => {
   for (const [hosts, ofActivation, ofTakeOver] of [

@@ -5,10 +5,10 @@ import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
 import { etcd } from '../../../src/control/backends/etcd.js';
 import { EtcdServers } from '../../support/etcd-servers.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
-import { type Fate, LossyProxy } from '../../support/lossy-proxy.js';
 import { needs } from '../../support/needs.js';
 import { SteadyRuntime } from '../../support/steady-runtime.js';
 import { until } from '../../support/until.js';
+import { type Fate, LossyProxy } from './lossy-proxy.js';
 import { put, Reader } from './reader.js';
 
 /** A store asks the next server as soon as usual, but gives up after 30 s. A stall and an election can outlast 3 s. */

@@ -12,8 +12,8 @@ import { agentFor } from '../../../src/sources/http/agent.js';
 import { ws } from '../../../transports/ws/index.js';
 import { ActorHosts, post } from '../../support/actor-hosts.js';
 import { pair, pem, serverTls } from '../../support/certificates.js';
-import { EarlyByteProxy } from '../../support/early-byte-proxy.js';
 import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
+import { EarlyByteProxy } from './early-byte-proxy.js';
 
 describe('a TLS connection with unread bytes', () => {
   const ca = pem('ca.crt');

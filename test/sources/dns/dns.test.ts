@@ -7,11 +7,11 @@ import { dnsNames, dnsSrv } from '../../../src/sources/dns/index.js';
 import { systemServers } from '../../../src/sources/dns/options.js';
 import { inSrvOrder } from '../../../src/sources/dns/srv-order.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
-import { address, type DnsReply, DnsServer, type Respond, srv } from '../../support/dns-server.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { Reading, sourceContext } from '../../support/sources.js';
 import { SteadyRuntime } from '../../support/steady-runtime.js';
 import { until } from '../../support/until.js';
+import { address, type DnsReply, DnsServer, type Respond, srv } from './dns-server.js';
 
 const SERVICE = '_disgover._tcp.example.net';
 const [NXDOMAIN, SERVFAIL, REFUSED, FORMERR, NOTIMP] = [3, 2, 5, 1, 4];

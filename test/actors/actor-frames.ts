@@ -1,7 +1,7 @@
 // Counts the frames that starting an actor takes in a simulated group with the default options.
 
 import { type Actors, actors } from '../../src/actors/index.js';
-import { ID_OF_KEY, SimulatedGroup } from './simulated-group.js';
+import { ID_OF_KEY, SimulatedGroup } from '../support/simulated-group.js';
 
 const CALLS = 100;
 const WINDOW_MS = 10_000;
