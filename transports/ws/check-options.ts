@@ -2,19 +2,19 @@
 import type { Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import { checkUrlPath, quote, typeName } from '../../src/plugin.js';
-import { type CheckedTls, checkTls } from '../sockets/check-tls.js';
-import { checkListenOptions, type ListenOptions } from '../sockets/listen-options.js';
+import { checkTls } from '../sockets/check-tls.js';
+import { checkListenOptions } from '../sockets/listen-options.js';
 import { checkBoolean, checkFields, refuseOption } from '../sockets/option-checks.js';
+import type { SocketOptions } from '../sockets/socket-transport.js';
 import type { WsOptions } from './options.js';
 import { DEFAULT_PATH } from './url.js';
 
-export interface CheckedOptions extends ListenOptions {
+export interface CheckedOptions extends SocketOptions {
   readonly path: string;
   readonly advertise: NonNullable<WsOptions['advertise']>;
   /** In lower case, as browsers send them. */
   readonly origins: ReadonlySet<string>;
   readonly server: HttpServer | HttpsServer | undefined;
-  readonly tls: CheckedTls | undefined;
 }
 
 const known = ['host', 'port', 'listen', 'path', 'advertise', 'origins', 'server', 'tls'];
