@@ -97,7 +97,7 @@ export function actors<Actor, Data extends object = object>(
     const intake = Intake.of(server, node.runtime);
     // A server that does not listen may be part of a simulation, whose URLs must not be dialled.
     const endpoint: Endpoint = {
-      ask: async (witness) => (server.listening ? probes.ask(witness) : undefined),
+      ask: async (prober) => (server.listening ? probes.ask(prober) : undefined),
       tellUndialled(owner) {
         if (server.listening) probes.tellUndialled(owner);
       },

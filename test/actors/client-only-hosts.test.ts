@@ -83,16 +83,16 @@ describe('a client-only host of actors', () => {
     behindRelays(async (start, group) => {
       const [owner, caller] = [await start('owner'), await start('caller'), await start('third')];
       const reachabilityAt = (host: string) => Reachability.allAt(group.get(host))[0] as Reachability;
-      const witnesses = new Set<string>();
+      const probers = new Set<string>();
       reachabilityAt('owner').endpoints.add({
-        ask: async (witness) => witnesses.add(hostOf(witness)) && false,
+        ask: async (prober) => probers.add(hostOf(prober)) && false,
         overloadedAt: () => Number.NEGATIVE_INFINITY,
       });
       await owner.locate('a');
       const contact = await group.get('caller').find({ name: 'room/a' });
       reachabilityAt('caller').complain(contact as Contact, 'unreached');
       await group.runtime.sleep(2 * LEASE_MS);
-      expect([...witnesses]).to.have.members(['caller', 'third']);
+      expect([...probers]).to.have.members(['caller', 'third']);
       expect(owner.readiness().reasons.map(({ name }) => name)).to.deep.equal(['unreachable']);
       expect(await ownerAt(caller)).to.equal('caller');
     }),

@@ -8,7 +8,7 @@ import { hostAt } from './with-hosts.js';
 
 const MINUTE_MS = 60_000;
 
-/** A host whose server listens. Each witness reports what `findings` has for it. */
+/** A host whose server listens. Each prober reports what `findings` has for it. */
 function newHost(group: SimulatedGroup, name: string, options?: Partial<ActorsOptions<string>>) {
   const log: string[] = [];
   const rooms = hostAt(group, name, log, options);
@@ -165,16 +165,16 @@ describe('a new host', () => {
     }));
 
   for (const listen of [true, false])
-    it(`finds a witness outside its routing table, if it is ${listen ? 'listening' : 'client-only'}`, () =>
+    it(`finds a prober outside its routing table, if it is ${listen ? 'listening' : 'client-only'}`, () =>
       new SimulatedGroup(1, { k: 3, replicas: 3 }).run(async (group) => {
         await group.startMany(40);
         const node = await group.start('new', ['node-0'], { listen });
         await group.runtime.sleep(5_000);
         const known = [node.id, ...node.routing.contacts().map(({ id }) => id)];
-        const witness = group.nameOf(group.all.find(({ id }) => !known.includes(id)) as Disgover);
-        hostAt(group, witness, []);
+        const prober = group.nameOf(group.all.find(({ id }) => !known.includes(id)) as Disgover);
+        hostAt(group, prober, []);
         const host = newHost(group, 'new');
-        host.findings = { [witness]: false };
+        host.findings = { [prober]: false };
         for (let i = 0; i < 100; i++, await group.runtime.sleep(100)) expect(host.reasons()).not.to.be.empty;
         expect(host.reasons()).to.deep.equal(['unreachable']);
       }));

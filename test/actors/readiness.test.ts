@@ -9,7 +9,7 @@ const [FIRST, SECOND, THIRD] = hostRange(1, 4) as [string, string, string];
 const reasonsOf = (host: Host) => host.readiness().reasons.map(({ name }) => name);
 const firstKindAt = (node: Disgover) => Reachability.allAt(node)[0] as Reachability;
 
-/** All witnesses fail to reach the first host, and the second complains about its rooms. */
+/** All probers fail to reach the first host, and the second complains about its rooms. */
 function block(nodes: SimulatedGroup, complaint: 'unreached' | 'unanswered' = 'unreached'): Promise<void> {
   for (const { endpoints } of Reachability.allAt(nodes.get(FIRST)))
     endpoints.add({ ask: async () => false, overloadedAt: () => -Infinity });

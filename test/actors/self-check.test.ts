@@ -9,7 +9,7 @@ const leaseMs = 8_000;
 
 describe("a host's check of its url", () => {
   let runtime: VirtualRuntime;
-  let witnesses: (() => Promise<Verdict>)[];
+  let probers: (() => Promise<Verdict>)[];
   let changes: Reach[];
   let rounds: number;
   let vetoedAt: number;
@@ -21,20 +21,14 @@ describe("a host's check of its url", () => {
   const isDown = () => Promise.reject(new Error('refused'));
 
   beforeEach(() => {
-    [runtime, witnesses, changes, rounds, vetoedAt] = [
-      new VirtualRuntime(),
-      [fails, fails],
-      [],
-      0,
-      -Infinity,
-    ];
+    [runtime, probers, changes, rounds, vetoedAt] = [new VirtualRuntime(), [fails, fails], [], 0, -Infinity];
     check = new SelfCheck({
       runtime,
       alarms: new Alarms(runtime),
       leaseMs,
-      askWitnesses(onVerdict) {
+      askProbers(onVerdict) {
         rounds++;
-        return Promise.allSettled(witnesses.map((ask) => ask().then(onVerdict)));
+        return Promise.allSettled(probers.map((ask) => ask().then(onVerdict)));
       },
       vetoedAt: () => vetoedAt,
       onChange: (reach) => changes.push(reach),
@@ -49,13 +43,13 @@ describe("a host's check of its url", () => {
   }
 
   for (const [fact, given, expected] of [
-    ['stands aside if two witnesses fail', [fails, fails, hangs, isDown, abstains], ['aside']],
+    ['stands aside if two probers fail', [fails, fails, hangs, isDown, abstains], ['aside']],
     ['only warns if one fails', [fails, abstains], ['unreachable']],
     ['does not outvote one that succeeds', [fails, fails, fails, succeedsLate], []],
     ['does nothing without a verdict', [hangs, isDown, abstains], []],
   ] as const)
     it(fact, async () => {
-      witnesses = [...given];
+      probers = [...given];
       await complainFor(leaseMs - 500);
       expect(changes).to.deep.equal([]);
       await complainFor(leaseMs);
@@ -71,7 +65,7 @@ describe("a host's check of its url", () => {
   });
 
   it('asks nobody just after a veto, and twice in a lease for a broken caller', async () => {
-    [vetoedAt, witnesses] = [runtime.now(), [async () => true]];
+    [vetoedAt, probers] = [runtime.now(), [async () => true]];
     await complainFor(1_000);
     expect(rounds).to.equal(0);
     await complainFor(5 * leaseMs);
@@ -84,10 +78,10 @@ describe("a host's check of its url", () => {
   }))
     it(`stays aside without further complaints until ${when}, and then rests`, async () => {
       await complainFor(2 * leaseMs);
-      [vetoedAt, witnesses] = [runtime.now(), [fails]];
+      [vetoedAt, probers] = [runtime.now(), [fails]];
       await runtime.advance(10 * leaseMs);
       expect(changes).to.deep.equal(['aside']);
-      witnesses = later;
+      probers = later;
       await runtime.advance(leaseMs);
       expect(changes).to.deep.equal(['aside', 'reachable']);
       rounds = 0;

@@ -19,7 +19,7 @@ export const MISDIRECTED = 'disgover-misdirected';
 export const UNKNOWN_KEY = 'key';
 /** On the response to a probe, or to the request for one: `yes` or `no`. */
 export const REACHED = 'disgover-reached';
-/** Beside a `no`: the witness has found an address for the name in the URL. Release 0.8.0 never sends it. */
+/** Beside a `no`: the prober has found an address for the name in the URL. Release 0.8.0 never sends it. */
 export const RESOLVED = 'disgover-resolved';
 
 /** `call`: only for an actor that the receiver has. `activate`: the receiver should also start it. `own`: a `call` to itself. */

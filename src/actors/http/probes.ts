@@ -1,5 +1,8 @@
-// The requests with which hosts test a URL: one asks a witness to probe it, and another is that probe. A third tells a
-// host that its node cannot be reached.
+// The three requests with which hosts test each other. Each is sent as the name of an actor:
+//
+//   .host/dial URL KEY   asks a prober to probe the sender, which has this URL and key
+//   .host/probe          is that probe
+//   .host/undialled      tells a host that its URL works, but its node cannot be reached
 //
 // A probe counts only if the asking process itself answers it, since a sidecar or a wrong process accepts connections
 // too. All three look like a `fetch` of a reserved name. So they need the receiver's key, never reach `nameOf` or
@@ -14,7 +17,7 @@ import type { Disgover } from '../../node/disgover.js';
 import { hostKeyOf } from '../host-key.js';
 import type { Settings } from '../options.js';
 import { HOST_PREFIX } from '../other-hosts.js';
-import type { Finding } from '../reachability/reachability.js';
+import type { Finding, Reachability } from '../reachability/reachability.js';
 import { probeMsOf } from '../reachability/round.js';
 import { actorHeader } from './called-actor.js';
 import { connect, originOf, requestFailure, urlOf } from './connect.js';
@@ -25,17 +28,16 @@ import { respond } from './refuse.js';
 export interface ProbesDeps {
   readonly node: Pick<Disgover, 'runtime' | 'dialGuard'>;
   readonly settings: Settings;
-  readonly reachability: { onUndialled(): void };
+  readonly reachability: Pick<Reachability, 'onUndialled'>;
 }
 
 const PROBE = `${HOST_PREFIX}probe`;
 const UNDIALLED = `${HOST_PREFIX}undialled`;
-/** The asker's URL and key follow. */
 const DIAL = `${HOST_PREFIX}dial `;
 /** It only tells the reader of a proxy's log what the request is. */
 const PATH = '/.disgover/probe';
 const MAX_RUNNING = 32;
-/** Any other error, such as one of the dial policy, means that the witness has not tried. */
+/** Any other error, such as one of the dial policy, means that the prober has not tried. */
 const FAILURES: ReadonlySet<unknown> = new Set([
   'ERR_DIAL_FAILED',
   'ERR_TLS_FAILED',
@@ -47,6 +49,26 @@ export function isAboutProbe(name: string): boolean {
   return name === PROBE || name === UNDIALLED || name.startsWith(DIAL);
 }
 
+function dialName(url: string, key: string): string {
+  return `${DIAL}${url} ${key}`;
+}
+
+/** The reverse of `dialName`. `undefined` for the other two requests. */
+function askerIn(name: string): { url: string | undefined; key: string | undefined } | undefined {
+  if (!name.startsWith(DIAL)) return undefined;
+  const [url, key] = name.slice(DIAL.length).split(' ');
+  return { url, key };
+}
+
+/** Reads a prober's response. `host` is the IP address or the name in the probed URL. */
+function findingOf(headers: IncomingHttpHeaders, host: string): Finding {
+  const hasTried = headers[REACHED] !== undefined;
+  if (!hasTried) return undefined;
+  if (headers[REACHED] === 'yes') return true;
+  const hadAddress = isIP(host) !== 0 || headers[RESOLVED] === 'yes';
+  return hadAddress ? false : 'unresolved';
+}
+
 export class Probes {
   readonly #deps: ProbesDeps;
   #running = 0;
@@ -55,15 +77,13 @@ export class Probes {
     this.#deps = deps;
   }
 
-  /** Rejects if the witness cannot be reached. */
-  async ask(witness: Contact): Promise<Finding> {
+  /** Rejects if the prober cannot be reached. */
+  async ask(prober: Contact): Promise<Finding> {
     const { url, key, leaseMs } = this.#deps.settings;
     const own = originOf(url, 'actors: url');
-    const question = `${DIAL}${own.url} ${key}`;
-    const headers = await this.#send(urlOf(witness), hostKeyOf(witness), question, 2 * probeMsOf(leaseMs));
-    if (headers[REACHED] === undefined) return undefined;
-    if (headers[REACHED] === 'yes') return true;
-    return isIP(own.host) === 0 && headers[RESOLVED] !== 'yes' ? 'unresolved' : false;
+    const question = dialName(own.url, key);
+    const headers = await this.#send(urlOf(prober), hostKeyOf(prober), question, 2 * probeMsOf(leaseMs));
+    return findingOf(headers, own.host);
   }
 
   tellUndialled(owner: Contact): void {
@@ -74,9 +94,9 @@ export class Probes {
 
   /** Responds to any of these requests, whose key the caller has checked. */
   async answer(name: string, incoming: Incoming): Promise<void> {
-    const [, url, key] = name.split(' ');
     if (name === UNDIALLED) this.#deps.reachability.onUndialled();
-    const headers = name.startsWith(DIAL) ? await this.#probe(url, key) : { [REACHED]: 'yes' };
+    const asker = askerIn(name);
+    const headers = asker ? await this.#probe(asker.url, asker.key) : { [REACHED]: 'yes' };
     respond(incoming, { status: 204, message: '' }, { headers });
   }
 

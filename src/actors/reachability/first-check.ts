@@ -3,7 +3,7 @@
 // Without a verdict the host becomes ready, or no group could start. It then asks a few more times, since the other
 // hosts may only start later. But it already serves by then, so one broken newcomer must not make it unready.
 //
-// This check decides only the readiness. It moves no actor, and it ends for good when a witness succeeds.
+// This check decides only the readiness. It moves no actor, and it ends for good when a prober succeeds.
 
 import { askRound, MIN_FAILURES, probeMsOf, type RoundDeps } from './round.js';
 
@@ -13,7 +13,7 @@ export type FirstResult = 'checking' | 'unreachable' | 'ready';
 export interface FirstCheckDeps extends RoundDeps {
   hasJoined(): boolean;
   hasPeers(): boolean;
-  /** Witnesses have failed in two rounds in a row. */
+  /** Probers have failed in two rounds in a row. */
   onFailing(): void;
 }
 
@@ -21,7 +21,7 @@ const JOIN_POLL_MS = 100;
 const RETRY_MS = 1_000;
 /** The pause doubles before each of these, so they span eight and a half minutes. */
 const ROUNDS_WHILE_READY = 9;
-/** Witnesses that have kept failing may only be paused. Their verdict stands for this many rounds without one. */
+/** Probers that have kept failing may only be paused. Their verdict stands for this many rounds without one. */
 const ROUNDS_OF_VERDICT = 20;
 
 export class FirstCheck {
@@ -50,7 +50,7 @@ export class FirstCheck {
     this.#phase = 'ended';
   }
 
-  /** While witnesses fail, the rounds end only with the host, or with the node's alarms. */
+  /** While probers fail, the rounds end only with the host, or with the node's alarms. */
   async #run(): Promise<void> {
     const { leaseMs, hasJoined, hasPeers, onFailing } = this.#deps;
     while (this.#phase === 'running' && !hasJoined()) await this.#sleep(JOIN_POLL_MS);

@@ -1,8 +1,12 @@
-// Connects the checks of one kind of actor to its node, to its actors and to the other kinds at its `url`. Read
-// `round.ts` first, then `first-check.ts` for a new host, and `self-check.ts` for one that gets a complaint.
+// Finds out whether other hosts can reach this host's `url`, for one kind of actor (one call of `actors`).
 //
-// Those kinds share their evidence: a complaint about one starts the checks of all, and a request for one vetoes for all.
-// But each decides with its own witnesses, because only they can take its actors.
+// Read the parts first. `round.ts` asks other hosts, the probers, to try the URL. `first-check.ts` runs such rounds for
+// a new host. `self-check.ts` runs them after a complaint, which a caller sends when its requests fail (`complaints.ts`).
+// A request that does arrive from another host is a veto: it keeps this host from giving up its actors.
+//
+// This class connects those parts to the node and to the actors. Several kinds may have the same URL, and they share
+// their evidence: a complaint about one starts the checks of all, and a request for one is a veto for all. But each
+// kind asks its own probers, because only they can take its actors.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import { type ContactId, idOf } from '../../base/id/contact-id.js';
@@ -29,13 +33,16 @@ export interface ReachabilityDeps {
   readonly activations: Pick<Activations<unknown>, 'setAside'>;
 }
 
-/** `unresolved`: the witness has failed, but may not have found an address for the name in the URL. */
+/**
+ * A prober's result. `true`: it has reached the URL. `false`: it has failed. `undefined`: it has not tried.
+ * `unresolved`: it has failed, but may not have found an address for the name in the URL.
+ */
 export type Finding = Verdict | 'unresolved';
 
-/** A server at which this host answers the probes of witnesses. */
+/** A server at which this host answers probes, and asks for them. */
 export interface Endpoint {
   /** Asks the host with this offer to probe our URL. */
-  ask(witness: Contact): Promise<Finding>;
+  ask(prober: Contact): Promise<Finding>;
   /** Tells an owner, at its URL, that our PINGs do not reach its node. */
   tellUndialled?(owner: Contact): void;
   /** When it was last so busy that the kernel may have dropped connections, as a firewall does. */
@@ -70,8 +77,8 @@ export class Reachability {
       runtime: node.runtime,
       alarms: view.alarms,
       leaseMs: settings.leaseMs,
-      askWitnesses: (onVerdict) =>
-        this.#askWitnesses((finding) => onVerdict(finding === 'unresolved' ? false : finding)),
+      askProbers: (onVerdict) =>
+        this.#askProbers((finding) => onVerdict(finding === 'unresolved' ? false : finding)),
       vetoedAt: () => Math.max(...this.#kindsAtUrl().map((kind) => kind.#vetoedAt())),
       onChange: (reach) => this.#onChange(reach),
     });
@@ -79,8 +86,8 @@ export class Reachability {
       alarms: view.alarms,
       leaseMs: settings.leaseMs,
       // The DNS may list a host only when it is ready.
-      askWitnesses: (onVerdict) =>
-        this.#askWitnesses((finding) => onVerdict(finding === 'unresolved' ? undefined : finding)),
+      askProbers: (onVerdict) =>
+        this.#askProbers((finding) => onVerdict(finding === 'unresolved' ? undefined : finding)),
       hasJoined: () => !node.readiness().reasons.some(({ name }) => name === 'joining' || name === 'closed'),
       hasPeers: () => node.routing.size > 0,
       onFailing: () => this.#report(),
@@ -150,7 +157,7 @@ export class Reachability {
     for (const kind of this.#kindsAtUrl()) kind.#check.onComplaint();
   }
 
-  async #askWitnesses(onFinding: (finding: Finding) => void): Promise<void> {
+  async #askProbers(onFinding: (finding: Finding) => void): Promise<void> {
     const { settings, otherHosts } = this.#deps;
     const [endpoint] = this.endpoints;
     // Nobody needs to reach a gateway.

@@ -1,28 +1,28 @@
-// One round of probes. A host cannot test its own URL, since that passes no firewall. So it asks witnesses: other hosts
-// that take actors. They are asked at their own URLs, so each verdict also proves that the witness can be reached.
+// One round of probes. A host cannot test its own URL, since that passes no firewall. So it asks probers: other hosts
+// that take actors. They are asked at their own URLs, so each verdict also proves that the prober can be reached.
 
 import type { Alarms } from '../../base/runtime/alarms.js';
 
-/** Whether a witness has reached this host. `undefined` if it has not responded, or could not try. */
+/** Whether a prober has reached this host. `undefined` if it has not responded, or could not try. */
 export type Verdict = boolean | undefined;
 
 export interface RoundDeps {
   readonly alarms: Pick<Alarms, 'after'>;
   readonly leaseMs: number;
   /** Resolves when no more verdicts will come, and never rejects. A late verdict does not count. */
-  askWitnesses(onVerdict: (verdict: Verdict) => void): Promise<unknown>;
+  askProbers(onVerdict: (verdict: Verdict) => void): Promise<unknown>;
 }
 
-/** With a single witness, nothing tells which of the two hosts is broken. */
+/** With a single prober, nothing tells which of the two hosts is broken. */
 export const MIN_FAILURES = 2;
 
-/** How long a witness tries. A round lasts at most twice as long. */
+/** How long a prober tries. A round lasts at most twice as long. */
 export function probeMsOf(leaseMs: number): number {
   return Math.min(Math.max(leaseMs / 4, 1_000), 5_000);
 }
 
-/** Resolves as soon as a witness succeeds. Otherwise it resolves to the number of those that have failed. */
-export function askRound({ alarms, leaseMs, askWitnesses }: RoundDeps): Promise<'reached' | number> {
+/** Resolves as soon as a prober succeeds. Otherwise it resolves to the number of those that have failed. */
+export function askRound({ alarms, leaseMs, askProbers }: RoundDeps): Promise<'reached' | number> {
   return new Promise((resolve) => {
     let failures = 0;
     const end = (result: 'reached' | number) => {
@@ -30,7 +30,7 @@ export function askRound({ alarms, leaseMs, askWitnesses }: RoundDeps): Promise<
       resolve(result);
     };
     const deadline = alarms.after(2 * probeMsOf(leaseMs), () => resolve(failures));
-    const counted = askWitnesses((verdict) => {
+    const counted = askProbers((verdict) => {
       if (verdict === true) end('reached');
       if (verdict === false) failures++;
     });

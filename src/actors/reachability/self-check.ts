@@ -1,10 +1,10 @@
 // Decides whether this host must leave its actors to others, because they cannot reach its `url`.
 //
-// A complaint is only a reason to check, since the caller may be the broken one. So the host asks witnesses,
+// A complaint is only a reason to check, since the caller may be the broken one. So the host asks probers,
 // in the rounds of `round.ts`. If no host reaches any other, nothing moves.
 //
-// Invariant: a host stands aside only if, for a whole lease, witnesses have failed in every round, none has succeeded,
-// and nothing has vetoed. Two must have failed in the last round. It returns after the first round in which a witness
+// Invariant: a host stands aside only if, for a whole lease, probers have failed in every round, none has succeeded,
+// and nothing has vetoed. Two must have failed in the last round. It returns after the first round in which a prober
 // succeeds, or none gives a verdict.
 
 import type { Runtime } from '../../base/contracts/runtime.js';

@@ -94,7 +94,7 @@ describe('the first check of a url', () => {
     ['127.0.0.1', ['unreachable']],
     ['listed.test', []],
   ] as const)
-    it(`${expected.length ? 'believes' : 'ignores'} the failure of a witness of 0.8.0 at ${name} @slow`, async () => {
+    it(`${expected.length ? 'believes' : 'ignores'} the failure of a prober of 0.8.0 at ${name} @slow`, async () => {
       const released = createServer((_, response) =>
         response.writeHead(204, { 'disgover-reached': 'no' }).end(),
       );

@@ -3,7 +3,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer, type Socket } from 'node:net';
 import { expect } from 'chai';
 import { idOf } from '../../../src/index.js';
-import { ActorHosts, connectTo, firstSegmentOf, post } from '../../support/actor-hosts.js';
+import { type ActorHost, ActorHosts, connectTo, firstSegmentOf, post } from '../../support/actor-hosts.js';
 import { freePort } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
 
@@ -13,48 +13,72 @@ const faults: Record<string, (socket: Socket) => void> = {
   'is silent': (socket) => socket.resume(),
 };
 
-async function standsAsideAndReturns(label: string, fault: (socket: Socket) => void): Promise<void> {
+/** Stands at a host's URL. It treats each connection with `fault` until it is repaired. */
+async function startSidecar(fault: (socket: Socket) => void) {
+  const port = await freePort();
+  const sockets: Socket[] = [];
+  const closeLater = (socket: Socket) => sockets.push(socket.on('error', () => {}));
+  let accept = fault;
+  const server = createServer((socket) => {
+    closeLater(socket);
+    accept(socket);
+  }).listen(port, '127.0.0.1');
+  return {
+    url: `http://127.0.0.1:${port}`,
+    repair(host: ActorHost) {
+      accept = (socket) => {
+        const upstream = connectTo(host);
+        closeLater(upstream);
+        socket.pipe(upstream).pipe(socket);
+      };
+    },
+    close() {
+      server.close();
+      for (const socket of sockets) socket.destroy();
+    },
+  };
+}
+
+async function standsAsideAndReturns(fault: (socket: Socket) => void): Promise<void> {
   const hosts = new ActorHosts();
   const options = { nameOf: firstSegmentOf, leaseMs: 4_000 };
-  const [port, sockets, stops] = [await freePort(), [] as Socket[], [] as string[]];
-  const kept = (socket: Socket) => sockets[sockets.push(socket.on('error', () => {})) - 1] as Socket;
-  let accept = fault;
-  const sidecar = createServer((socket) => accept(kept(socket))).listen(port, '127.0.0.1');
+  // A response names its host by the order of the starts.
+  const [OWNER, FRONT, THIRD] = ['0', '1', '2'];
+  const sidecar = await startSidecar(fault);
+  const stops: string[] = [];
   let calling: NodeJS.Timeout | undefined;
   try {
-    const owner = await hosts.start({ ...options, url: `http://127.0.0.1:${port}` });
-    const [front] = [await hosts.start(options), await hosts.start(options)];
+    const owner = await hosts.start({ ...options, url: sidecar.url });
+    const front = await hosts.start(options);
+    await hosts.start(options);
     owner.rooms.on('deactivated', ({ reason }) => stops.push(reason));
     await owner.rooms.locate('a');
+
     calling = setInterval(() => post(front, '/a').catch(() => {}), 400);
-    await until(() => hosts.seen.length > 0);
-    expect(stops, label).to.deep.equal(['drain']);
-    expect(
-      owner.rooms.readiness().reasons.map(({ name }) => name),
-      label,
-    ).to.deep.equal(['unreachable']);
-    expect(
-      owner.node.snapshot().warnings.map(({ condition }) => condition),
-      label,
-    ).to.include('urlUnreachable');
-    expect((await post(owner, '/b')).host, label).to.be.oneOf(['1', '2']);
-    accept = (socket) => socket.pipe(kept(connectTo(owner))).pipe(socket);
+    const hasActorBeenCalled = () => hosts.seen.length > 0;
+    await until(hasActorBeenCalled);
+    expect(stops).to.deep.equal(['drain']);
+    expect(owner.rooms.readiness().reasons.map(({ name }) => name)).to.deep.equal(['unreachable']);
+    expect(owner.node.snapshot().warnings.map(({ condition }) => condition)).to.include('urlUnreachable');
+    expect((await post(owner, '/b')).host).to.be.oneOf([FRONT, THIRD]);
+
+    sidecar.repair(owner);
     await until(() => owner.rooms.readiness().isReady);
-    for (const host of [owner, front]) expect((await post(host, '/c')).host, label).to.equal('0');
+    for (const host of [owner, front]) expect((await post(host, '/c')).host).to.equal(OWNER);
   } finally {
     clearInterval(calling);
     await hosts.close();
     sidecar.close();
-    for (const socket of sockets) socket.destroy();
   }
 }
 
-describe('a host whose sidecar accepts connections and then fails', () => {
-  it('hands its actors over, and takes new ones after the repair @slow', () =>
-    Promise.all(Object.entries(faults).map((entry) => standsAsideAndReturns(...entry)))).timeout(120_000);
-});
+for (const [name, fault] of Object.entries(faults))
+  describe(`a host whose sidecar accepts a connection and then ${name}`, () => {
+    it('hands its actors over, and takes new ones after the repair @slow', () =>
+      standsAsideAndReturns(fault)).timeout(120_000);
+  });
 
-describe('a witness', () => {
+describe('a prober', () => {
   it('probes only for a host with its key, and counts only the response of the asking process', async () => {
     const hosts = new ActorHosts();
     const start = async () => {
@@ -67,12 +91,12 @@ describe('a witness', () => {
     const other = createHttpServer((_request, response) => response.end(`${++requests}`));
     try {
       await once(other.listen(port, '127.0.0.1'), 'listening');
-      const [witness, asker] = [await start(), await start()];
-      const ask = async (url: string, key = witness.key) => {
+      const [prober, asker] = [await start(), await start()];
+      const ask = async (url: string, key = prober.key) => {
         const headers = {
           'disgover-actor': `${key} ${encodeURIComponent(`.host/dial ${url} ${asker.key}`)}`,
         };
-        const response = await fetch(witness.url, { headers });
+        const response = await fetch(prober.url, { headers });
         return response.headers.get('disgover-reached') ?? response.status;
       };
       expect(await ask(`http://127.0.0.1:${port}`, 'guess')).to.equal(421);
@@ -80,7 +104,7 @@ describe('a witness', () => {
       expect([await ask(`http://localhost:${port}`), await ask('nonsense'), requests]).to.deep.equal([
         204, 204, 0,
       ]);
-      const urls = [asker.url, witness.url, `http://127.0.0.1:${port}`];
+      const urls = [asker.url, prober.url, `http://127.0.0.1:${port}`];
       expect(await Promise.all(urls.map((url) => ask(url)))).to.deep.equal(['yes', 'no', 'no']);
       expect([hosts.seen, hosts.failures]).to.deep.equal([[], []]);
     } finally {
