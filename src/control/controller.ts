@@ -298,8 +298,9 @@ class StoredController implements Controller {
   /** Also true if this node knows a denial that the log has lost, and that is not written again yet. */
   #isDenied(node: ContactId): boolean {
     const { host, log, verdicts } = this.#started();
-    const isLost = (denial: Denial) => denial.node === node && verdicts.isLost(denial);
-    return log.decided.denied.has(node) || [...host.denials()].some(isLost);
+    if (log.decided.denied.has(node)) return true;
+    for (const denial of host.denials()) if (denial.node === node && verdicts.isLost(denial)) return true;
+    return false;
   }
 
   /** Whether the node has the receipt of an admission that the log lacks, because a backup was restored. */
