@@ -35,7 +35,8 @@ import { type HttpServer, serveHttp } from './http/server.js';
 import { catchUp, formerPeers, keepPeers } from './known-peers.js';
 import { AgentMetrics } from './metrics/agent-metrics.js';
 import { addNodeMetrics } from './metrics/node-metrics.js';
-import { readiness, whyNotAdmitted } from './readiness.js';
+import { whyNoList } from './readiness.js';
+import { Refusals, whyNotAdmitted } from './refusals.js';
 import { checkServices, Declared, type DeclaredService } from './registry/declared.js';
 import { Instances } from './registry/instances.js';
 import { type Probe, probe } from './registry/probe.js';
@@ -239,10 +240,12 @@ export async function startAgentOn(
     if (formerId !== node.id) await store.keepNodeId(node.id).catch(() => {});
     const expectsNone = options.node.expect === 1 || !automatic;
     const hasFormerMembers = formerMembers.length > 0;
+    const refusals = new Refusals({ cluster, runtime, rows: rows as AgentRows, expectsNone });
     const firstList = new FirstList({
       cluster,
       runtime,
       rows: rows as AgentRows,
+      refusals,
       expectsNone,
       hasFormerMembers,
     });
@@ -277,7 +280,7 @@ export async function startAgentOn(
       prefer,
       runtime,
       startedAt,
-      whyNotReady: readiness({ cluster, runtime, rows: rows as AgentRows, firstList, expectsNone }),
+      whyNotReady: () => whyNoList({ cluster, refusals, firstList }),
       get state() {
         return state;
       },

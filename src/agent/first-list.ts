@@ -18,14 +18,12 @@ import { awaitsList, hasStates } from '../cluster/list/runs.js';
 import { memberOf } from '../cluster/member.js';
 import type { Member } from '../cluster/members/member-list.js';
 import { isLiving } from '../cluster/members/state.js';
-import { whyNotAdmitted } from './readiness.js';
+import { type Refusals, whyNotAdmitted } from './refusals.js';
 
 /** This long after its start, the agent treats the list that it has as complete. */
 const WAIT_MS = 30_000;
 /** A long list of seeds takes longer. The agent then waits until this long after the last has responded or failed. */
 const LAST_SEED_MS = 5_000;
-/** A refusal counts for this long after it has ended, so that a restart of the refusing agent changes nothing. */
-const REFUSAL_MS = 30_000;
 /** The time for a seed to respond, and to turn out to be a member. Without a response, it then counts as silent. */
 const RESPONSE_MS = 1_000;
 const REVIEW_MS = 200;
@@ -34,6 +32,7 @@ export interface FirstListDeps {
   readonly cluster: Cluster;
   readonly runtime: Runtime;
   readonly rows: AgentRows;
+  readonly refusals: Refusals;
   /** The operator has said that the agent may be alone. */
   readonly expectsNone: boolean;
   /** Whether the agent remembers members from before its restart. */
@@ -48,7 +47,6 @@ export class FirstList {
   readonly #ignoresFailedSeeds: boolean;
   /** Each DNS query asks for the readiness, so the seeds are counted only in a review. */
   #census: SeedCensus;
-  #refusals = { count: 0, message: '', until: 0 };
   #waitsUntil: number;
   #isComparing = false;
   #timer: Timer | undefined;
@@ -67,9 +65,10 @@ export class FirstList {
 
   /** Why the agent has no list yet, and what it will do if none comes. */
   whyMissing(): string | undefined {
-    const { cluster, runtime, rows } = this.#deps;
+    const { cluster, runtime, rows, refusals } = this.#deps;
     if (!awaitsList(rows.members.get(cluster.node.id) as Member)) return undefined;
-    const obstacle = whyNotAdmitted(cluster) ?? this.#whyRefused();
+    // Unlike the other causes, these do not end with time.
+    const obstacle = whyNotAdmitted(cluster) ?? refusals.whyRefusedAtStart(this.#reachedCount);
     if (obstacle !== undefined) return obstacle;
     const now = runtime.now();
     if (this.#census.hasUnheardSeeds) this.#waitsUntil = Math.max(this.#waitsUntil, now + LAST_SEED_MS);
@@ -89,11 +88,8 @@ export class FirstList {
   }
 
   #review(): void {
-    const { cluster, runtime, rows } = this.#deps;
-    const now = runtime.now();
-    const { refusing: count, refusal } = this.#census;
-    if (count >= this.#refusals.count || now >= this.#refusals.until)
-      this.#refusals = { count, message: refusal?.message ?? '', until: now + REFUSAL_MS };
+    const { cluster, runtime, rows, refusals } = this.#deps;
+    refusals.countSeeds(this.#census);
     if (this.whyMissing() === undefined) return;
     if (!rows.hasComparedWithReady() && whyNotAdmitted(cluster) === undefined) {
       // A node that has a peer takes its time with the other seeds.
@@ -129,17 +125,9 @@ export class FirstList {
     return members.living + new Set(ids).size;
   }
 
-  /** Unlike the other causes, this one does not end with time. */
-  #whyRefused(): string | undefined {
-    const { rows, expectsNone } = this.#deps;
-    const { count, message } = this.#refusals;
-    if (expectsNone || rows.hasComparedWithReady() || this.#reachedCount > count) return undefined;
-    return `its seeds or former members refuse this agent: ${message}`;
-  }
-
   /** Why the members that the agent knows may not be its cluster. */
   #whyNoCluster(): string | undefined {
-    const { runtime, rows } = this.#deps;
+    const { runtime, rows, refusals } = this.#deps;
     const hasMembers = rows.hasCompared() && rows.members.living > 1;
     if (hasMembers && rows.hasComparedWithReady()) return undefined;
     const { awaitedSource, hasUnheardSeeds, hopeful, silent } = this.#census;
@@ -154,7 +142,7 @@ export class FirstList {
       open.some(({ triedAt = Infinity }) => runtime.now() < triedAt + RESPONSE_MS) ||
       (this.#ignoresFailedSeeds && hasUnheardSeeds);
     if (isAsking) return 'this agent is still asking its seeds, and goes on without them';
-    const missed = silent + this.#refusals.count + open.filter(({ id }) => id === undefined).length;
+    const missed = silent + refusals.seedCount + open.filter(({ id }) => id === undefined).length;
     if (this.#ignoresFailedSeeds || this.#reachedCount > missed) return undefined;
     return `this agent has reached only agents that are new, too. It cannot reach ${missed} of its seeds, and goes on without them`;
   }

@@ -16,7 +16,7 @@ import { isLiving } from '../cluster/members/state.js';
 import type { Contact } from '../index.js';
 import { defined } from './defined.js';
 import type { AgentDeps } from './deps.js';
-import { whyNotAdmitted } from './readiness.js';
+import { whyNotAdmitted } from './refusals.js';
 import type { Store } from './store/store.js';
 
 /** How long the former members serve as seeds. Later, only a node without contacts asks them again. */
