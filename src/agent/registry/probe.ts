@@ -12,6 +12,11 @@ import type { ProbeRules } from './probes/probe-rules.js';
 
 export type Probe = typeof probe;
 
+export interface ProbeResult extends Health {
+  /** The code of the error that ended the probe, such as `ECONNREFUSED`. */
+  readonly code?: string | undefined;
+}
+
 export interface ProbeOptions extends Pick<ProbeRules, 'refusalOf'> {
   readonly runtime: Pick<Runtime, 'setTimer'>;
   readonly timeoutMs: number;
@@ -32,12 +37,13 @@ const probes: Readonly<Record<ProbedKind, (attempt: Attempt) => void>> = {
 const lookupAll = (name: string) => lookup(name, { all: true });
 
 /** Resolves to the result of a check that has a target; `undefined` if it passes. Does not reject. */
-export function probe(check: Check, options: ProbeOptions): Promise<Health | undefined> {
+export function probe(check: Check, options: ProbeOptions): Promise<ProbeResult | undefined> {
   const { runtime, timeoutMs, refusalOf, lookup = lookupAll, running } = options;
   const target = targetOf(check) as Target;
   return new Promise((resolve) => {
     let socket: Socket | undefined;
     let isEnded = false;
+    let code: string | undefined;
     const attempt: Attempt = {
       check,
       target,
@@ -52,12 +58,15 @@ export function probe(check: Check, options: ProbeOptions): Promise<Health | und
         timer.cancel();
         running?.delete(giveUp);
         socket?.destroy();
-        resolve(reason === undefined ? undefined : unhealthy(status, `${target.label}: ${reason}`));
+        resolve(
+          reason === undefined ? undefined : { ...unhealthy(status, `${target.label}: ${reason}`), code },
+        );
       },
       fail(error) {
         if (attempt.known !== undefined) return attempt.known();
+        code = Object(error).code;
         // The messages of other errors may quote the request.
-        attempt.end(error instanceof ProbeFailure ? error.message : (Object(error).code ?? 'no connection'));
+        attempt.end(error instanceof ProbeFailure ? error.message : (code ?? 'no connection'));
       },
     };
     const giveUp = () => attempt.fail(new ProbeFailure(`no answer in ${timeoutMs / 1_000} s`));

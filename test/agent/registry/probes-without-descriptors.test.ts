@@ -1,20 +1,34 @@
 import { expect } from 'chai';
-import { put, story } from '../../support/simulated-agents.js';
-
-const PORT = '127.0.0.1:8080';
+import { probe } from '../../../src/agent/registry/probe.js';
+import { Prober } from '../../../src/agent/registry/probes/prober.js';
+import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
 
 describe('a check whose agent has no file descriptor left', () => {
-  it(
-    'keeps its last result, and goes on afterwards',
-    story(async ({ world, a, sleep, agreed }) => {
-      await put(a, 'api', { data: 'up', check: { tcp: PORT, interval: 1 } });
-      world.failing.add(PORT);
-      world.failure = `${PORT}: EMFILE`;
-      await sleep(60_000);
-      expect(await agreed('api')).to.equal('up');
-      world.failure = `${PORT}: ECONNREFUSED`;
-      await sleep(10_000);
-      expect(await agreed('api')).to.equal(undefined);
-    }),
-  );
+  const check = { tcp: 'app.test:8080' };
+
+  /** Its attempts fail with these codes in turn, before they open a connection. */
+  function proberThatMeets(...codes: string[]): Prober {
+    const system = new SystemRuntime();
+    const lookup = () => Promise.reject(Object.assign(new Error(), { code: codes.shift() }));
+    return new Prober({
+      // Skips the wait before a retry.
+      runtime: {
+        now: () => 0,
+        setTimer: (_ms, run) => system.setTimer(0, run),
+        randomBytes: (length) => system.randomBytes(length),
+      },
+      policy: { refusalOf: () => undefined },
+      probe: (one, options) => probe(one, { ...options, runtime: system, timeoutMs: 600_000, lookup }),
+    });
+  }
+
+  it('gets no result meanwhile, so that it keeps its last one, and goes on afterwards', async () => {
+    const { result } = proberThatMeets('EMFILE', 'ENFILE', 'ECONNREFUSED').begin(check, undefined);
+    expect(await result).to.deep.equal({ status: 'critical', reason: 'app.test:8080: ECONNREFUSED' });
+  });
+
+  it('fails at once if it is new, because its client waits', async () => {
+    const result = proberThatMeets('EMFILE').first(check, undefined);
+    expect(await result).to.deep.equal({ status: 'critical', reason: 'app.test:8080: EMFILE' });
+  });
 });

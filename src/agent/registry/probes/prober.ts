@@ -11,16 +11,19 @@ import type { CheckPolicy } from './policy.js';
 const TIMEOUT_SECONDS = 2;
 /** Longest wait for the first result of a check. Clients give up after 10 seconds. */
 const FIRST_PROBE_MS = 5_000;
-/** A timeout that comes this late shows a pause of the agent, in which it could not read the answer. */
+/**
+ * A timeout that comes this late shows a pause of the agent, in which it could not read the answer. `Outages` cannot
+ * tell this, because such a pause may fit between two of its ticks.
+ */
 const LATE_MS = 250;
-/** The end of the reason if the agent itself has no file descriptor left, which says nothing about the service. */
-const OWN_FAILURE = /: E[MN]FILE$/;
-const OWN_FAILURE_PAUSE_MS = 1_000;
+/** The agent itself has no file descriptor left, which says nothing about the service. */
+const OWN_FAILURES: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE']);
+const OWN_FAILURE_RETRY_MS = 1_000;
 
 export interface ProberDeps {
   readonly runtime: Runtime;
   readonly probe: Probe;
-  readonly policy: CheckPolicy;
+  readonly policy: Pick<CheckPolicy, 'refusalOf'>;
 }
 
 export interface Probing {
@@ -62,11 +65,11 @@ export class Prober {
       if (found?.status === 'critical' && runtime.now() > lateAt && this.#running.has(end))
         found = await attempt();
       // The check keeps its last result meanwhile. A new one has none, and its client waits.
-      while (maxMs === Infinity && OWN_FAILURE.test(found?.reason ?? '') && this.#running.has(end)) {
-        await sleep(runtime, OWN_FAILURE_PAUSE_MS, ended);
+      while (maxMs === Infinity && OWN_FAILURES.has(found?.code) && this.#running.has(end)) {
+        await sleep(runtime, OWN_FAILURE_RETRY_MS, ended);
         if (this.#running.has(end)) found = await attempt();
       }
-      return found;
+      return found && { status: found.status, reason: found.reason };
     };
     return { result: run().finally(end), end };
   }
