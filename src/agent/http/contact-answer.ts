@@ -27,9 +27,9 @@ export function contactAnswer(
   contact: Contact | undefined,
   query?: HealthQuery,
 ): Reply {
+  // A plain request for a contact that was found needs no health.
   const entry = query !== undefined || contact === undefined ? cluster.healthOf(call.id) : undefined;
-  const isAsked = isFailing(entry?.health) ? query === 'failing' || contact === undefined : query === 'any';
-  if (entry && query && isAsked)
+  if (entry && isAskedFor(entry.health, query, contact))
     return json(shownContact(entry.contact, entry.health), { ETag: etagOf(entry.contact) });
   if (contact === undefined) throw notFound(call, cluster, entry?.health);
   if (query === 'failing')
@@ -37,7 +37,15 @@ export function contactAnswer(
   const { text, headers } = textOf(contact);
   const { ETag = '' } = headers;
   const known = call.header('if-none-match');
-  return known !== undefined && names(known, ETag) ? reply(null, { ETag }, 304) : reply(text, headers);
+  return known !== undefined && listsEtag(known, ETag) ? reply(null, { ETag }, 304) : reply(text, headers);
+}
+
+/** Whether the answer is the unhealthy entry of the id, in place of the contact that was `found`. */
+function isAskedFor(health: Health, query: HealthQuery | undefined, found: Contact | undefined): boolean {
+  if (query === undefined) return false;
+  if (query === 'failing') return isFailing(health);
+  // `any` shows an entry that only warns. One that fails gives way to another entry of the id.
+  return !isFailing(health) || found === undefined;
 }
 
 function textOf(contact: Contact): Written {
@@ -76,7 +84,8 @@ export function conditionOf(call: Pick<Call, 'header'>): WriteOptions['expect'] 
   if (match === undefined && noneMatch === undefined) return undefined;
   return (current, wholeSet) => {
     const have = current && etagOf(current);
-    const isNamedIn = (list: string) => names(list, have) || names(list, wholeSet && etagOf(wholeSet));
+    const isNamedIn = (list: string) =>
+      listsEtag(list, have) || listsEtag(list, wholeSet && etagOf(wholeSet));
     const isMet =
       (match === undefined || isNamedIn(match)) && (noneMatch === undefined || !isNamedIn(noneMatch));
     if (!isMet)
@@ -85,7 +94,7 @@ export function conditionOf(call: Pick<Call, 'header'>): WriteOptions['expect'] 
 }
 
 /** `*` matches any version. `W/` is ignored, because compressing proxies turn strong ETags into weak ones. */
-function names(list: string, etag: string | undefined): boolean {
+function listsEtag(list: string, etag: string | undefined): boolean {
   if (etag === undefined) return false;
   return list.trim() === '*' || list.split(',').some((one) => one.trim().replace(/^W\//, '') === etag);
 }

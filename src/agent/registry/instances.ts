@@ -6,7 +6,7 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Cluster } from '../../cluster/index.js';
-import { type Contact, type ContactId, contactIdOfBytes } from '../../index.js';
+import { type Contact, type ContactId, contactIdOfBytes, type Disgover } from '../../index.js';
 import type { Registry } from './registry.js';
 
 /** An entry in its JSON form, with field names for programs in other languages. */
@@ -18,7 +18,7 @@ export interface Instance {
 }
 
 export interface InstancesDeps {
-  readonly node: { readonly id: ContactId };
+  readonly node: Pick<Disgover, 'id'>;
   readonly cluster: Cluster;
   readonly registry: Pick<Registry, 'put' | 'record' | 'delete' | 'supersede' | 'unlisted' | 'rowsOf'>;
 }

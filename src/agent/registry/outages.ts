@@ -6,7 +6,7 @@ import type { Store } from '../store/store.js';
 
 const TICK_MS = 1_000;
 /** A longer gap between two ticks is a pause. */
-const PAUSE_MS = 2_000;
+const MAX_GAP_MS = 2_000;
 
 export class Outages {
   readonly #runtime: Runtime;
@@ -25,7 +25,8 @@ export class Outages {
   /** Since the start of the agent. */
   totalMs(): number {
     const now = this.#runtime.now();
-    if (now - this.#readAt > PAUSE_MS || this.#store.error !== undefined) this.#totalMs += now - this.#readAt;
+    if (now - this.#readAt > MAX_GAP_MS || this.#store.error !== undefined)
+      this.#totalMs += now - this.#readAt;
     this.#readAt = now;
     return this.#totalMs;
   }

@@ -33,6 +33,7 @@ import { defaultCheckId, REPORTED_FAILURE } from './consul-id.js';
 export interface Terms {
   /** The acknowledged contact, with the agent's address and the arbiter's fields. */
   readonly contact: EncodedContact;
+  /** In microseconds (see stamps.ts). */
   readonly stamp: number;
   /** Distinguishes this registration from earlier and later ones of the same id. */
   readonly handle: number;

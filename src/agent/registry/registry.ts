@@ -38,7 +38,7 @@ import { checksWithout, clientsOf, type RecordEvent, type RegistrationRecord, st
 import { Records } from './records.js';
 import { restore } from './restore.js';
 import { HOST_MS, isLiving, Rivals } from './rivals.js';
-import { Stamps } from './stamps.js';
+import { MICROS_PER_MS, Stamps } from './stamps.js';
 import { StoredTombstones } from './stored-tombstones.js';
 import { WriteOrder } from './write-order.js';
 
@@ -217,7 +217,7 @@ export class Registry implements RowListener {
     const times = directory.listings(id).map(({ origin, state, status }) => {
       const host = members.get(origin);
       if (status !== 'counts' || host === undefined) return 0;
-      return state === undefined ? startOf(host.contact) : state.stamp / 1_000;
+      return state === undefined ? startOf(host.contact) : state.stamp / MICROS_PER_MS;
     });
     return Math.max(0, ...times);
   }

@@ -1,8 +1,13 @@
 // Chooses the stamps of this agent's puts (see `RowState.stamp`).
 //
-// A stamp is the place of a process among all that have registered an id. A process gets its place before its first
-// put: the agent's time in microseconds, raised above all stamps of the id that the agent has seen. Its handle carries
-// the place, so each later put takes a stamp just above it, however late the put arrives, and at whichever agent.
+// A stamp orders the registrations of one id. It is a time in microseconds since the Unix epoch, unlike the stamps of
+// claims, which are in milliseconds. Before its first put, a process gets a place: the agent's time, raised above all
+// stamps of the id that the agent has seen. The process sends the place back with each put, in a token that is called
+// its handle. So its stamps stay just above its place, however late a put arrives, and at whichever agent.
+//
+// For example, process A gets the place 5,000, and its puts get the stamps 5,000 and 5,001. Its successor B gets the
+// place 9,000. A late put of A then gets 5,002, and so cannot replace B.
+//
 // Where two registrations meet, the later stamp takes the next version, and the arbiter then decides.
 //
 // Invariant: a process is superseded only by a later place, or by the arbiter. If it keeps renewing, it therefore
@@ -18,10 +23,11 @@ import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import type { ContactId, Runtime } from '../../index.js';
 import type { Store } from '../store/store.js';
 
+export const MICROS_PER_MS = 1_000;
 /** The least distance between a place and the stamps before it. It leaves room for the predecessor's further puts. */
-const ROOM = 100;
+const ROOM_MICROS = 100;
 /** A stamp that is further ahead of this agent's clock comes from a wrong clock. */
-const MAX_AHEAD = 2 * 3_600_000_000;
+const MAX_AHEAD_MICROS = 2 * 3_600_000_000;
 const MAX_SEEN = 10_000;
 
 export interface StampsDeps {
@@ -34,7 +40,7 @@ export class Stamps {
   readonly #deps: StampsDeps;
   readonly #ownIds: readonly string[];
   /** Gives different places to agents that write in the same millisecond. */
-  readonly #offset: number;
+  readonly #offsetMicros: number;
   /** Stands for the records that ended before this start, whose tombstones may still arrive. */
   readonly #ofEarlierRuns: number;
   /** The highest stamp of each recent id. It outlives the rows, and a step of the clock affects no other id. */
@@ -44,7 +50,7 @@ export class Stamps {
     const { rows, store, runtime } = deps;
     this.#deps = deps;
     this.#ownIds = [rows.host.contact.id, ...store.nodeIds()];
-    this.#offset = ROOM + Math.floor((1_000 - ROOM) * randomFraction(runtime));
+    this.#offsetMicros = ROOM_MICROS + Math.floor((MICROS_PER_MS - ROOM_MICROS) * randomFraction(runtime));
     this.#ofEarlierRuns = store.lastStamp();
   }
 
@@ -64,6 +70,8 @@ export class Stamps {
     const tombstones = [...this.#deps.rows.rules.tombstones.of(id), ...added];
     let free = least;
     for (const { origin, stamp } of tombstones.sort((a, b) => a.stamp - b.stamp)) {
+      // As in `RowRules.isDeleted`: a tombstone ends all of its origin's stamps up to its own. Of other origins it ends
+      // only the equal stamp, which is the same registration under a new key of its agent.
       const isEnded = this.#ownIds.includes(origin) ? stamp >= free : stamp === free;
       if (isEnded && stamp < limits.rememberedNumber) free = stamp + 1;
     }
@@ -85,18 +93,18 @@ export class Stamps {
 
   #nextPlace(id: ContactId): number {
     const { directory, rules } = this.#deps.rows;
-    let last = Math.max(this.#now(), this.#seen.get(id) ?? 0);
+    let last = Math.max(this.#nowMicros(), this.#seen.get(id) ?? 0);
     if (!this.#isFarAhead(this.#ofEarlierRuns)) last = Math.max(last, this.#ofEarlierRuns);
     for (const known of [...directory.listings(id).map(({ state }) => state), ...rules.tombstones.of(id)])
       if (known !== undefined && known.stamp < limits.rememberedNumber) last = Math.max(last, known.stamp);
-    return last + this.#offset;
+    return last + this.#offsetMicros;
   }
 
   #isFarAhead(stamp: number): boolean {
-    return stamp > this.#now() + MAX_AHEAD;
+    return stamp > this.#nowMicros() + MAX_AHEAD_MICROS;
   }
 
-  #now(): number {
-    return 1_000 * Math.floor(wallClock(this.#deps.runtime));
+  #nowMicros(): number {
+    return MICROS_PER_MS * Math.floor(wallClock(this.#deps.runtime));
   }
 }

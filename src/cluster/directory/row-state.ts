@@ -13,8 +13,9 @@ export interface Health {
 
 export interface RowState {
   /**
-   * A timestamp that orders the registrations of an id by when they began. It rises with each put that creates, changes
-   * or moves the registration, but only a little if the same process makes it. A tombstone deletes the writes up to a stamp.
+   * Microseconds since the Unix epoch. It orders the registrations of an id by when they began. It rises with each put
+   * that creates, changes or moves the registration, but only a little if the same process makes it. A tombstone
+   * deletes the writes up to a stamp.
    */
   readonly stamp: number;
   /** Absent while the entry passes. */
