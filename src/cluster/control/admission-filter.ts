@@ -30,8 +30,8 @@ export class AdmissionFilter {
     this.#deps = deps;
   }
 
-  /** Whether the update has to wait until its node is admitted. Then it is kept here. */
-  holds(update: MemberUpdate, from: ContactId): boolean {
+  /** Holds the update of a node that is not admitted yet. Returns whether the update has to wait. */
+  holdIfEarly(update: MemberUpdate, from: ContactId): boolean {
     const { id } = update.contact;
     const { gate, members } = this.#deps;
     if (isLiving(members().list.get(id)) || hasEnded(update) || gate.isAdmitted(id)) return false;

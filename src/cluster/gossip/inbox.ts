@@ -86,7 +86,7 @@ export class Inbox {
 
   #hear(peer: ContactId, update: MemberUpdate): number {
     const { members, twins, offers } = this.#deps;
-    if (this.admissionFilter.holds(update, peer) || this.#challenges.holds(update, peer)) return 0;
+    if (this.admissionFilter.holdIfEarly(update, peer) || this.#challenges.holdIfTwin(update, peer)) return 0;
     const { list, me } = members;
     if (update.contact.id === me.contact.id) twins.heard(update);
     const before = list.get(update.contact.id);

@@ -13,6 +13,7 @@ import { RowQueue } from './row-queue.js';
 const ROWS_SHARE = 0.5;
 
 export interface OutboxDeps extends GossipDeps {
+  /** `Inbox` imports this file, so naming it here would make a cycle. */
   readonly inbox: { learn(peer: ContactId, items: readonly Item[]): number };
 }
 

@@ -4,6 +4,7 @@
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import type { Member } from '../members/member-list.js';
 import type { MemberUpdate } from '../members/member-update.js';
 import type { Members } from '../members/members.js';
 import { itemBytes } from '../wire/codec.js';
@@ -36,20 +37,35 @@ export class Challenges {
     return this.#held.has(id);
   }
 
-  /** Whether the update has to wait. Then it is kept here. */
-  holds(update: MemberUpdate, from: ContactId): boolean {
-    const { host, members, hear } = this.#deps;
+  /** Holds the update and challenges the member, if the update may be a twin's. Returns whether it is held. */
+  holdIfTwin(update: MemberUpdate, from: ContactId): boolean {
     const { id } = update.contact;
-    const known = members.list.get(id);
-    if (known?.state !== 'alive' || known === members.me || update.incarnation <= known.incarnation)
-      return false;
-    const start = startOf(update.contact);
-    const isLater = start > startOf(known.contact) && start < wallClock(host.runtime) - FRESH_MS;
-    if (!isLater || !isDialable(known.contact) || !mayBeTwins(update.contact, known.contact)) return false;
+    const known = this.#deps.members.list.get(id);
+    if (known === undefined || !this.#mayBeLaterTwin(update, known)) return false;
     const held = this.#held.get(id);
     if (held === undefined || held.update.incarnation <= update.incarnation)
       this.#held.set(id, { update, from });
-    if (held !== undefined) return true;
+    if (held === undefined) this.#challenge(known, update);
+    return true;
+  }
+
+  stop(): void {
+    this.#held.clear();
+  }
+
+  #mayBeLaterTwin(update: MemberUpdate, known: Member): boolean {
+    const { host, members } = this.#deps;
+    if (known.state !== 'alive' || known === members.me || update.incarnation <= known.incarnation)
+      return false;
+    const start = startOf(update.contact);
+    const isLater = start > startOf(known.contact) && start < wallClock(host.runtime) - FRESH_MS;
+    return isLater && isDialable(known.contact) && mayBeTwins(update.contact, known.contact);
+  }
+
+  /** Shows the update to the member. After its answer or a timeout, applies the latest held update. */
+  #challenge(known: Member, update: MemberUpdate): void {
+    const { host, members, hear } = this.#deps;
+    const { id } = update.contact;
     void host
       .ask(known.contact.contact, itemBytes({ type: 'update', update }), { timeoutMs: ANSWER_MS })
       .catch(() => undefined)
@@ -60,10 +76,5 @@ export class Challenges {
         this.#held.delete(id);
         members.heard(latest.update, latest.from);
       });
-    return true;
-  }
-
-  stop(): void {
-    this.#held.clear();
   }
 }
