@@ -15,7 +15,12 @@ describe('a peer that has said goodbye, at an address that does not refuse conne
 
       const node = group.get('node-0');
       const view = localViewOf(node);
-      await view.nodesKnownTo(contact).catch(() => {});
+      // Any request will do. Its failure must not turn the peer from gone into silent.
+      const hasFailed = await view.nodesKnownTo(contact).then(
+        () => false,
+        () => true,
+      );
+      expect(hasFailed).to.equal(true);
       expect(view.isSilentOrGone(contact)).to.equal(true);
       expect(sizeOf(node, 'silentNodes')).to.equal(0);
 
