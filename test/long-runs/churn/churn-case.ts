@@ -1,4 +1,4 @@
-// What a scenario of `npm run bench -- churn` is made of.
+// What a scenario of `npm run long -- churn` is made of.
 
 import type { Scenario } from '../../support/built/disgover.js';
 import type { Book, Minute } from './book.js';
