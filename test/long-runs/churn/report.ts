@@ -10,7 +10,7 @@ import type { Verdict } from './truth.js';
 export function churnPage(outcomes: readonly Outcome[], origin: Provenance): string {
   const { command, commit = 'unknown', node, machine, at } = origin;
   return framed('What is found while nodes come and go', outcomes.flatMap(partOf), [
-    `npm run bench -- ${command}`,
+    `npm run long -- ${command}`,
     `commit ${commit} · Node ${node} · ${machine.cpu}, ${machine.cores} cores, ${machine.system} · ${at}`,
   ]);
 }

@@ -1,4 +1,4 @@
-// The bench's end of a process that runs `program.ts`.
+// A run's end of a process that runs `program.ts`.
 
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Contact } from '../../../src/index.js';

@@ -6,7 +6,7 @@ const started = (at: number): Entry => ({ type: 'started', name, at });
 const stopped = (at: number): Entry => ({ type: 'stopped', name, at });
 const notFound = (askedAt: number, at: number): Entry => ({ type: 'not found', name, askedAt, at });
 
-describe('the journals of the bench owners', () => {
+describe('the journals of the run `owners`', () => {
   it('show no double owner if one activation follows the other', () => {
     const { doubles } = judge([{ entries: [started(1), stopped(5)] }, { entries: [started(5)] }]);
     expect(doubles).to.deep.equal([]);
