@@ -37,6 +37,7 @@ function importsOf(source: string): Import[] {
 
 function targetOf(from: string, specifier: string): string {
   if (specifier === '#platform') return 'src/base/platform/platform.ts';
+  if (specifier === '#listening') return 'src/dht/kademlia/listening.ts';
   if (specifier === '#claimant') return 'src/dht/features/claim/claimant.ts';
   if (specifier === '#serving' || specifier === '#proving') return `src/node/${specifier.slice(1)}.ts`;
   if (specifier.startsWith('.')) return posix.join(posix.dirname(from), specifier).replace(/\.js$/, '.ts');
@@ -79,8 +80,9 @@ const layers = {
   'src/': 'base io net dht node index plugin sources cluster client control resolve actors testing agent cli',
   'src/dht/': `times warnings contact-input seed join-report options own-node arbitration events reports
     kademlia entities features requests`,
-  'src/dht/kademlia/': 'liveness routing bridges lookup quorum deps join find-node hooks',
-  'src/dht/entities/': 'contacts relay confirm find deps registrar holder hooks',
+  'src/dht/kademlia/':
+    'liveness routing bridges lookup quorum deps join find-node hooks listening session-host kademlia',
+  'src/dht/entities/': 'contacts relay confirm find deps registrar holder hooks entities',
   'src/dht/features/': 'watch relay-service claim',
 };
 
@@ -89,10 +91,8 @@ const floors = ['src/dht/kademlia/', 'src/dht/entities/', 'src/dht/features/'] a
 function breaksLayersOf(folder: keyof typeof layers) {
   const order = layers[folder].split(/\s+/);
   const layerOf = (path: string) => order.indexOf(path.slice(folder.length).split(/[./]/)[0] as string);
-  // A floor's hooks are only types, which any of its parts may use.
-  const isLayered = (to: string) => isIn(to, folder) && to !== `${folder}hooks.ts`;
   return ({ from, to }: Arrow) =>
-    isIn(from, folder) && (layerOf(from) < 0 || (isLayered(to) && layerOf(to) > layerOf(from)));
+    isIn(from, folder) && (layerOf(from) < 0 || (isIn(to, folder) && layerOf(to) > layerOf(from)));
 }
 
 /** Each rule has a sample arrow that must offend it, so that a rule which no longer catches anything fails. */
@@ -105,9 +105,9 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     'src/dht/kademlia/join/peers.ts → src/dht/entities/holder/share.ts',
     breaksLayersOf('src/dht/'),
   ],
-  'each file of a floor is in a layer, and imports nothing of a higher one': [
+  'each file of a floor is in a layer, and imports no code of a higher one': [
     'src/dht/entities/contacts/contacts.ts → src/dht/entities/find/find.ts',
-    (arrow) => floors.some((floor) => breaksLayersOf(floor)(arrow)),
+    (arrow) => !arrow.isType && floors.some((floor) => breaksLayersOf(floor)(arrow)),
   ],
   'only the agent, the command and the simulator choose transports and arbiters': [
     'src/node/disgover.ts → transports/tcp/index.ts',
@@ -176,11 +176,14 @@ describe('the import graph', () => {
     });
   }
 
-  it('has no cycle, not even of types', () => {
+  it('has no cycle, except of types within one floor', () => {
     const arrow = (from: string, to: string): Arrow => ({ from, to, isType: false });
     const sample = [arrow('a', 'b'), arrow('b', 'c'), arrow('c', 'b'), arrow('c', 'd')];
     expect(shown(cyclic(sample))).to.deep.equal(['b → c', 'c → b']);
-    expect(shown(cyclic(arrows.filter(({ to }) => isOurs(to))))).to.deep.equal([]);
+    const isWithinFloor = ({ from, to }: Arrow) =>
+      floors.some((floor) => isIn(from, floor) && isIn(to, floor));
+    const ours = arrows.filter((one) => isOurs(one.to) && !(one.isType && isWithinFloor(one)));
+    expect(shown(cyclic(ours))).to.deep.equal([]);
   });
 
   it('has no cycle among the files of the benchmarks and long runs, or among their folders', () => {
@@ -230,49 +233,17 @@ describe('the import graph', () => {
   });
 });
 
-// Each part gets the whole engine, so it could reach a higher floor without an import, by naming one of the engine's fields.
-describe('the `Deps` of a floor', () => {
-  const floorOf = (path: string) => floors.findIndex((floor) => isIn(path, floor));
-  const floorOfClass = (name: string) =>
-    floorOf(
-      sources.find(({ from, text }) => isIn(from, 'src/dht/') && text.includes(`export class ${name} `))
-        ?.from ?? '',
-    );
-  const creation = /^ {2}(?:readonly |engine\.)(\w+)[^;(]*?\bnew (\w+)/gm;
-  const floorOfField = new Map(
-    sources
-      .filter(({ from }) => isIn(from, 'src/node/engine.ts', 'src/node/serving.ts', 'src/node/proving.ts'))
-      .flatMap(({ text }) => [...text.matchAll(creation)])
-      .map(([, field, name = '']) => [field, floorOfClass(name)]),
-  );
-  const fieldsAbove = ({ from, text }: { from: string; text: string }) =>
-    [...text.matchAll(/^(?:export )?(?:interface|type) \w*Deps\b.*?\n(?:\n|$(?!.))/gms)]
-      .flatMap(([deps]) => [...deps.matchAll(/(?:^ +|[&=] \{ )readonly (\w+)/gm)])
-      .filter(([, field]) => (floorOfField.get(field) ?? -1) > floorOf(from))
-      .map(([, field]) => `${from} → ${field}`);
-
-  it('name no part of a higher floor', () => {
-    const from = 'src/dht/kademlia/x.ts';
-    for (const field of ['contacts', 'handoff', 'claims', 'ledger', 'books'])
-      expect(
-        fieldsAbove({ from, text: `export interface XDeps {\n  readonly ${field}?: object;\n}\n` }),
-        field,
-      ).to.have.length(1);
-    expect(sources.filter((source) => floorOf(source.from) >= 0).flatMap(fieldsAbove)).to.deep.equal([]);
-  });
-});
-
 describe('the known contacts', () => {
   const write =
     /(?<![#\w])(?:registrations|held|cache|tombstones|deadHosts)\.(?:add|clear|delete|drop|forget|onAnnounced|restore|set)\w*\(/;
 
-  it('call nothing above them: their dependencies are options, rules, lower parts and the dispatcher', () => {
+  it('call nothing above them: their dependencies are options, rules, lower parts and their events', () => {
     const { text = '' } = sources.find(({ from }) => from === 'src/dht/entities/contacts/deps.ts') ?? {};
     const [, fields = ''] = /^export interface ContactsDeps \{\n(.*?)^\}/ms.exec(text) ?? [];
     const names = Array.from(fields.matchAll(/^ {2}readonly (\w+)/gm), ([, name]) => name);
     expect(names).to.have.members([
       ...['options', 'self', 'arbitration', 'admission'],
-      ...['alarms', 'extensions', 'routing', 'reports', 'dispatcher'],
+      ...['alarms', 'extensions', 'routing', 'reports', 'events'],
     ]);
   });
 

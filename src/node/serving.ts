@@ -1,4 +1,4 @@
-// The parts that only a listening node has: it lets others join, holds replicas, votes, serves watchers and relays for others. A web
+// The parts above Kademlia that only a listening node has: it holds replicas, votes, serves watchers and relays for others. A web
 // page seldom listens, so it loads this file only if it does (`serving.browser.ts`).
 
 import { Handoff, type HandoffDeps } from '../dht/entities/holder/handoff.js';
@@ -14,16 +14,11 @@ import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/features/claim/tak
 import { RelayService, type RelayServiceDeps } from '../dht/features/relay-service/relay-service.js';
 import { Watchers, type WatchersDeps } from '../dht/features/watch/watchers.js';
 import type { ReplicaHooks } from '../dht/kademlia/hooks.js';
-import { Joiners, type JoinersDeps } from '../dht/kademlia/join/joiners.js';
-import { Merger, type MergerDeps } from '../dht/kademlia/join/merger.js';
-import { OwnPort, type OwnPortDeps } from '../dht/kademlia/join/own-port.js';
-import { PortChecks, type PortChecksDeps } from '../dht/kademlia/join/port-checks.js';
-import { Reachability, type ReachabilityDeps } from '../dht/kademlia/join/reachability.js';
-import { LostLinks } from '../dht/kademlia/routing/lost-links.js';
+import type { ListeningParts } from '../dht/kademlia/listening.js';
 import { answerFindNode, type FindNodeDeps } from '../dht/requests/find-node.js';
 import type { ReceiveDeps } from '../net/rpc/receive.js';
 
-export interface ServingParts {
+export interface ServingParts extends ListeningParts {
   takeoverVotes: TakeoverVotes;
   reservations: Reservations;
   holder: Holder;
@@ -35,21 +30,10 @@ export interface ServingParts {
   replicaHooks: ReplicaHooks;
   voterHooks: VoterHooks;
   relayHooks: RelayHooks;
-  joiners: Joiners;
-  ownPort: OwnPort;
-  portChecks: PortChecks;
-  reachability: Reachability;
-  lostLinks: LostLinks;
-  merger: Merger;
   answerFindNode: ReceiveDeps['answerFindNode'];
 }
 
 type AllDeps = HolderDeps &
-  JoinersDeps &
-  OwnPortDeps &
-  PortChecksDeps &
-  ReachabilityDeps &
-  MergerDeps &
   TakeoverVotesDeps &
   ReservationsDeps &
   HandoffDeps &
@@ -62,12 +46,6 @@ type AllDeps = HolderDeps &
 export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
   const engine = client as typeof client & ServingParts;
   reportEvictions(engine.contacts, engine.reports);
-  engine.joiners = new Joiners(engine);
-  engine.ownPort = new OwnPort(engine);
-  engine.portChecks = new PortChecks(engine);
-  engine.reachability = new Reachability(engine);
-  engine.lostLinks = new LostLinks(engine);
-  engine.merger = new Merger(engine);
   engine.takeoverVotes = new TakeoverVotes(engine);
   engine.reservations = new Reservations(engine);
   engine.holder = new Holder(engine);

@@ -54,8 +54,8 @@ export interface ContactsStubs extends Pick<ContactsDeps, 'arbitration' | 'admis
   readonly now: () => number;
   readonly onConflict?: (conflict: Conflict) => void;
   readonly onEquivocation?: (equivocation: Equivocation) => void;
-  readonly tell?: ContactsDeps['dispatcher']['onOutranked'];
-  readonly onClaimRefused?: ContactsDeps['dispatcher']['onChallenged'];
+  readonly tell?: ContactsDeps['events']['onOutranked'];
+  readonly onClaimRefused?: ContactsDeps['events']['onChallenged'];
 }
 
 export function stubContactsDeps(holder: ContactsStubs): ContactsDeps {
@@ -67,7 +67,7 @@ export function stubContactsDeps(holder: ContactsStubs): ContactsDeps {
     arbitration,
     admission,
     reports: { emitAndCount: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
-    dispatcher: {
+    events: {
       onOutranked: holder.tell ?? (() => {}),
       onChallenged: holder.onClaimRefused ?? (() => {}),
       onKeyReused() {},

@@ -328,7 +328,7 @@ export class Contacts {
     if (previous === undefined) return winner;
     reportConflict(this.#deps, previous, contact, winner);
     if (winner.isLarge || (winner !== contact && arbitration.hasNoRoomFor(winner, contact)))
-      this.#deps.dispatcher.onSetFull(contact.id);
+      this.#deps.events.onSetFull(contact.id);
     return winner.isLarge ? previous : winner;
   }
 
@@ -566,7 +566,7 @@ export class Contacts {
 
   /** Records whether `winner` has beaten our registration. If so, the application may get a `displaced` event. */
   #recordWinner(winner: Copy, status: 'confirmed' | 'unconfirmed'): void {
-    const { arbitration, dispatcher } = this.#deps;
+    const { arbitration, events } = this.#deps;
     const { id } = winner.contact;
     const registration = this.registrations.get(id);
     if (registration === undefined || arbitration.isLeasedSet(registration)) return;
@@ -575,7 +575,7 @@ export class Contacts {
     // A cluster's list does not say which of its contacts are merges.
     const rival = winner.contact.isLarge ? asMerge(winner) : winner;
     this.registrations.apply(id, { type: 'ranked', rival: hasBeatenOurs ? rival : undefined });
-    dispatcher.onRanked(id, status === 'confirmed');
+    events.onRanked(id, status === 'confirmed');
   }
 
   /** Caches the arbiter's result for `copy` and the cached copy. A find must confirm that result before use. */

@@ -54,7 +54,7 @@ export interface ContactsDeps {
     emitAndCount(name: 'conflict', conflict: Conflict): void;
     emitAndCount(name: 'equivocation', equivocation: Equivocation): void;
   };
-  readonly dispatcher: ContactEvents;
+  readonly events: ContactEvents;
   readonly alarms?: { readonly isCatchingUp: boolean };
   readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
 }
