@@ -1,3 +1,4 @@
+import type { ElapsedClock } from '../../../base/runtime/elapsed-clock.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Bridges } from '../../kademlia/bridges/bridges.js';
 import type { Bootstrap } from '../../kademlia/join/bootstrap.js';
@@ -14,6 +15,7 @@ export interface OwnShares {
 
 /** The parts of the node that the registrar uses. `Engine` creates the required ones before the registrar. */
 export interface RegistrarDeps extends NodeDeps {
+  readonly elapsed: ElapsedClock;
   readonly bridges: Bridges;
   readonly bootstrap: Pick<Bootstrap, 'state' | 'wasJoined' | 'isGuest' | 'hasOtherSeeds' | 'seedSummary'>;
   readonly quorum: Pick<Quorum, 'isAlone'>;

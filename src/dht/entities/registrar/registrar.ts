@@ -124,6 +124,7 @@ export class Registrar {
     this.triggers = new RepublishTriggers({
       runtime,
       alarms,
+      elapsed: node.elapsed,
       // `Engine` creates the handoff later.
       get ownShares() {
         return node.handoff?.shareSender;

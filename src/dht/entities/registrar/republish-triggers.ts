@@ -12,7 +12,7 @@ import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
-import { SleepWatch } from '../../../base/runtime/sleep-watch.js';
+import type { ElapsedClock } from '../../../base/runtime/elapsed-clock.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { OUTAGE_NODES, type Outage } from '../../kademlia/liveness/liveness.js';
 import { times } from '../../times.js';
@@ -23,6 +23,7 @@ import type { RelayedEntities } from './relayed-entities.js';
 interface RepublishTriggersDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
+  readonly elapsed: ElapsedClock;
   readonly ownShares?: OwnShares | undefined;
   readonly routing: { readonly size: number };
   readonly registrations: { readonly size: number };
@@ -38,15 +39,17 @@ interface RepublishTriggersDeps {
 const CHURN_FRACTION = 0.5;
 /** A newcomer can enter the routing table shortly before it asks for its share. */
 const SHARE_REQUEST_WAIT_MS = 1_000;
+/** The shortest sleep that counts. Small corrections of the clock stay below it. */
+const MIN_SLEEP_MS = 60_000;
 
 export class RepublishTriggers {
   readonly #deps: RepublishTriggersDeps;
-  readonly #sleepWatch: SleepWatch;
+  #sleptMs = 0;
   #churn: { added: number; removed: number; readonly since: number };
 
   constructor(deps: RepublishTriggersDeps) {
     this.#deps = deps;
-    this.#sleepWatch = new SleepWatch(deps.runtime);
+    this.#msOfNewSleep();
     this.#churn = this.#newChurnCounts();
   }
 
@@ -86,7 +89,16 @@ export class RepublishTriggers {
 
   /** Called periodically, to detect that the machine was suspended. */
   onTick(): void {
-    if (this.#sleepWatch.hasSlept()) this.#deps.announcer.republishAll();
+    if (this.#msOfNewSleep() > MIN_SLEEP_MS) this.#deps.announcer.republishAll();
+  }
+
+  /** How long the machine has slept since the last call. */
+  #msOfNewSleep(): number {
+    const { elapsed } = this.#deps;
+    const before = this.#sleptMs;
+    elapsed.now();
+    this.#sleptMs = elapsed.sleptMs;
+    return this.#sleptMs - before;
   }
 
   /** Called when a timer fires at least 10 seconds late, which means that the process was stopped. */

@@ -3,6 +3,7 @@ import sinon from 'sinon';
 import { DisgoverError } from '../../../../src/base/errors.js';
 import { limits } from '../../../../src/base/limits.js';
 import { Alarms } from '../../../../src/base/runtime/alarms.js';
+import { ElapsedClock } from '../../../../src/base/runtime/elapsed-clock.js';
 import { RepublishTriggers } from '../../../../src/dht/entities/registrar/republish-triggers.js';
 import { Liveness } from '../../../../src/dht/kademlia/liveness/liveness.js';
 import { VirtualRuntime } from '../../../../src/testing/virtual-runtime.js';
@@ -23,6 +24,7 @@ function triggersWith(tableSize: number, registrations = { size: 1 }) {
     registrations,
     runtime,
     alarms: new Alarms(runtime),
+    elapsed: new ElapsedClock(runtime),
     routing: { size: tableSize },
     announcer,
     relayed,
@@ -103,6 +105,25 @@ describe('a node that hosts nothing', () => {
     for (let i = 0; i < 9; i++) triggers.onTableChanged('added');
     registrations.size = 1;
     triggers.onTableChanged('added');
+    expect(republishAll.callCount).to.equal(0);
+  });
+});
+
+describe('a sleep of the machine', () => {
+  it('republishes everything, once', () => {
+    const { runtime, triggers, republishAll } = triggersWith(20);
+    runtime.shiftClock(61_000);
+    triggers.onTick();
+    triggers.onTick();
+    expect(republishAll.callCount).to.equal(1);
+  });
+
+  it('is not assumed if the clock is set back, or slightly forward', () => {
+    const { runtime, triggers, republishAll } = triggersWith(20);
+    for (const ms of [-3_600_000, 5_000]) {
+      runtime.shiftClock(ms);
+      triggers.onTick();
+    }
     expect(republishAll.callCount).to.equal(0);
   });
 });
