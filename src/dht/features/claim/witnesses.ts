@@ -15,6 +15,7 @@ import { closestOf } from '../../../base/id/closest-list.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
+import { closestAndSilentNodes } from '../../kademlia/quorum/counted-nodes.js';
 import type { Quorum } from '../../kademlia/quorum/quorum.js';
 
 export interface WitnessesDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {
@@ -109,13 +110,11 @@ export class Witnesses {
   }
 
   #choose(): void {
-    const { self, routing, liveness, options } = this.#deps;
+    const { self, liveness, options } = this.#deps;
     const { key } = self.contact;
     const count = witnessCountOf(options) - this.#selfCount;
-    const closestInTable = routing.closest(key, count);
     const remaining = this.#nodes.filter((node) => !this.#hasLeftGroup(node));
-    // Unresponsive nodes count towards the total, but the routing table may have dropped them.
-    const nodes = closestOf(key, [...closestInTable, ...remaining, ...liveness.recentlySilentNodes()], count);
+    const nodes = closestOf(key, [...closestAndSilentNodes(this.#deps, key, count), ...remaining], count);
     for (const node of nodes) liveness.track(node);
     this.#formerNodes = this.#nodes;
     // `|| 0` replaces the NaN from two nodes that were never reached.

@@ -31,6 +31,7 @@ import type { OwnNode } from '../../own-node.js';
 import { times } from '../../times.js';
 import { type Liveness, stillCountsAfter } from '../liveness/liveness.js';
 import type { Routing } from '../routing/routing.js';
+import { closestAndSilentNodes } from './counted-nodes.js';
 
 export interface QuorumDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'runtime'>;
@@ -203,11 +204,10 @@ export class Quorum {
    * The nodes among which a majority must respond: those closest to the key, even if they recently fell silent.
    */
   #votersFor(key: Key, lookupNodes: readonly EncodedContact[]): readonly EncodedContact[] {
-    const { options, self, routing, liveness } = this.#deps;
+    const { options, self } = this.#deps;
     const ownContacts = self.isClientOnly ? [] : [self.contact];
-    const responsiveNodes = routing.closest(key, options.k);
-    const silentNodes = liveness.recentlySilentNodes(lookupNodes);
-    return closestOf(key, [...ownContacts, ...responsiveNodes, ...silentNodes], options.k);
+    const others = closestAndSilentNodes(this.#deps, key, options.k, lookupNodes);
+    return closestOf(key, [...ownContacts, ...others], options.k);
   }
 
   /** Pings the nodes, and adds each result to the tally. Resolves to whether it reaches a majority in time. */

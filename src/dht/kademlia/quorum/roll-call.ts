@@ -1,5 +1,6 @@
-// The roll call of one search, ballot or announce: which nodes near its key were listed, have answered, or have failed.
-// All of them take their holders from such a list. How many holders must answer is each caller's own decision.
+// The roll call of one search or ballot: which nodes near its key were listed, have answered, or have failed. Both take
+// their holders from such a list, and decide for themselves how many must answer. An announce only counts its responses
+// (`publish/acks.ts`), because it decides nothing in the name of a missing holder.
 //
 // Invariant: a node that may be running, but has not answered, is `missing` and keeps its place among the holders, even if
 // it was skipped and never asked. So a more distant node cannot say "not found", or vote, in its place. It loses that place

@@ -6,6 +6,7 @@ import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Token } from '../../../../base/wire/messages.js';
 import type { NodeDeps } from '../../../entities/deps.js';
 import type { Liveness } from '../../../kademlia/liveness/liveness.js';
+import { closestAndSilentNodes } from '../../../kademlia/quorum/counted-nodes.js';
 import type { GroupSize } from '../group-size.js';
 import { Keeper, type KeeperDeps } from './keeper.js';
 
@@ -67,14 +68,10 @@ export class Keepers {
 
   /** A valid group has fewer than twice the quorum, but the routing table may still list as many former nodes. */
   #candidates(quorum: number): Map<ContactId, EncodedContact> {
-    const { self, routing, liveness } = this.#deps;
+    const { self } = this.#deps;
     const own = self.isClientOnly ? [] : [self.contact];
     const candidates = new Map<ContactId, EncodedContact>();
-    for (const node of [
-      ...own,
-      ...routing.closest(self.contact.key, 4 * quorum),
-      ...liveness.recentlySilentNodes(),
-    ])
+    for (const node of [...own, ...closestAndSilentNodes(this.#deps, self.contact.key, 4 * quorum)])
       if (!candidates.has(node.id)) candidates.set(node.id, node);
     return candidates;
   }
