@@ -81,7 +81,7 @@ const layers = {
   'src/dht/': `times warnings contact-input seed join-report options own-node arbitration events reports
     kademlia entities features requests`,
   'src/dht/kademlia/':
-    'liveness routing bridges lookup quorum deps join find-node hooks listening session-host kademlia',
+    'liveness routing bridges lookup majority deps join find-node hooks listening session-host kademlia',
   'src/dht/entities/': 'contacts relay confirm find deps registrar holder hooks entities',
   'src/dht/features/': 'watch relay-service claim',
 };

@@ -229,6 +229,7 @@ export const limits = Object.freeze({
 
   // Caches, replicas and the routing table
   cacheEntries: 1_000,
+  /** Has no effect. */
   cacheBytes: 4 * 1_048_576,
   /** The default `maxAgeMs` of a find: how long a copy is used without asking its host. */
   cacheMs: 30_000,
@@ -244,7 +245,7 @@ export const limits = Object.freeze({
   tombstones: 10_000,
   /** Answers that wait for a host's confirmation. Further askers get the old copy, and confirm it themselves. */
   answersWaiting: 4_096,
-  /** Hosts, and nodes, whose silence is remembered. */
+  /** Bounds each record that is kept about hosts or nodes that may be dead: their silence, probes and takeover votes. */
   silentHosts: 1_024,
   /** Outranked hosts that a holder keeps trying to tell. */
   noticesAtOnce: 1_024,
@@ -286,8 +287,9 @@ export const limits = Object.freeze({
   hintsAWalk: 6,
   verifications: 64,
   verificationsPerSecond: 10,
-  /** Concurrent pings of table entries and replacements, and of unverified addresses (`claimsAtOnce`). */
+  /** Concurrent pings of table entries and replacements. */
   checksAtOnce: 16,
+  /** Concurrent checks of the addresses that peers claim to have. It does not limit `claim`. */
   claimsAtOnce: 8,
   /** Requests that fill buckets. Each may open a session. */
   fillsPerSecond: 2,

@@ -96,7 +96,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   gone(contact: Contact, how: { readonly isSilent?: boolean } = {}): void {
     warnOfUnknownOptions('gone', how, ['isSilent']);
     const { isSilent = false } = how;
-    const { routing, contacts, liveness, quorum, options } = this.#engine;
+    const { routing, contacts, liveness, majority, options } = this.#engine;
     const node = EncodedContact.from(contact);
     const counts =
       routing.storedContactOf(node) !== undefined ||
@@ -109,7 +109,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     contacts.onHostDied(node, isSilent);
     // The member may have restarted as a plain node, which answers, but never tells the cluster that it lives.
     if (isSilent && counts)
-      void quorum.onDeclaredDead(node).then((answers) => answers && contacts.onHostAnswered(node));
+      void majority.onDeclaredDead(node).then((answers) => answers && contacts.onHostAnswered(node));
   }
 
   answered(contact: Contact): void {

@@ -32,9 +32,9 @@ export function localViewOfEngine(engine: Engine): LocalView {
       engine.handoff.whyUnsure === undefined &&
       !routing.isTooFarToHold(keyOfId(id)),
     isHostSilent: (contact) =>
-      claims.silentHosts !== undefined &&
-      claims.silentHosts.size > 0 &&
-      claims.silentHosts.isKnownSilent({ contact: EncodedContact.from(contact) }),
+      claims.probedHosts !== undefined &&
+      claims.probedHosts.size > 0 &&
+      claims.probedHosts.isKnownSilent({ contact: EncodedContact.from(contact) }),
     suspensionOf: (leaseMs) => claims.ownerships?.leases.suspensionOf({ leaseMs, isResumable: true }),
     async nodesKnownTo(node) {
       const peer = EncodedContact.from(node);

@@ -24,9 +24,9 @@ function whyYoung({ ledger, reachability }: Engine): string | undefined {
   return ledger?.isYoung === false ? reachability?.whyUnchecked : ledger?.whyYoung();
 }
 
-function whyJoining({ routing, bootstrap, quorum, groupSize, options }: Engine): string | undefined {
+function whyJoining({ routing, bootstrap, majority, groupSize, options }: Engine): string | undefined {
   routing.checkConnection();
-  if (bootstrap.state !== 'joined' && !quorum.isAlone)
+  if (bootstrap.state !== 'joined' && !majority.isAlone)
     return `this node is ${bootstrap.state}: see bootstrap.explain()`;
   if (groupSize.isForming) return `this node has not met more than half of expect: ${options.expected} yet`;
   return undefined;

@@ -60,7 +60,7 @@ export class Finding extends LookupNetwork {
         isTooFarToHold: () => this.isTooFar,
         isLostSince: () => false,
       },
-      quorum: {
+      majority: {
         isAlone: options.expected === 1 && options.start.length === 0,
         reachesMajority: async () => false,
       },

@@ -23,7 +23,7 @@ export interface ArbiterFault {
 
 /** A circuit breaker: after this many faults in a row, the arbiter is skipped and the incumbent wins. */
 const MAX_FAULTS_IN_A_ROW = 100;
-const PAUSE_MS = 60_000;
+const SKIP_MS = 60_000;
 
 /** A `gSet` that has run out of bytes has at least this many. */
 const FULL_G_SET_BYTES = 30_208;
@@ -294,7 +294,7 @@ export class Arbitration {
     // incumbent there is no conflict to get wrong: an arbiter written for `k-bucket` expects two contacts.
     if (incumbent && !isTooLarge(refusal) && ++state.faultsInARow >= MAX_FAULTS_IN_A_ROW) {
       state.faultsInARow = 0;
-      state.pausedUntil = this.#now() + PAUSE_MS;
+      state.pausedUntil = this.#now() + SKIP_MS;
     }
     this.#onFault(faultOf(refusal, incumbent, candidate, cause));
     return incumbent ?? candidate;

@@ -1,4 +1,4 @@
-// This floor's only calls to the features above it. `src/node/engine.ts` connects the hooks of claims and watches.
+// What this floor asks of the features above it. `src/node/engine.ts` connects the hooks of claims and watches.
 // `serving.ts` connects those of a voter and a relay, which a client-only node lacks.
 
 import type { FaultCode, Refusal } from '../../base/errors.js';

@@ -1,4 +1,4 @@
-// Kademlia's only calls to the floor above. A node that holds replicas fetches them while it joins, and moves them when peers
+// What Kademlia asks of the floor above, which also overrides its events. A node that holds replicas fetches them while it joins, and moves them when peers
 // leave. `src/node/serving.ts` connects these hooks, so a client-only node has none.
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';

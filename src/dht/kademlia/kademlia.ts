@@ -47,7 +47,7 @@ import { SelfLookup } from './join/self-lookup.js';
 import { Liveness, type Outage } from './liveness/liveness.js';
 import { PeerReports } from './liveness/peer-reports.js';
 import { LookupRunner } from './lookup/lookup-runner.js';
-import { Quorum } from './quorum/quorum.js';
+import { Majority } from './majority/majority.js';
 import type { RoutingEvents } from './routing/deps.js';
 import type { LostLinks } from './routing/lost-links.js';
 import { Routing } from './routing/routing.js';
@@ -116,7 +116,7 @@ export class Kademlia extends WithOptions implements ClientEvents, RoutingEvents
   readonly lookupRunner: LookupRunner = new LookupRunner(this);
   readonly selfLookup: SelfLookup = new SelfLookup(this);
   readonly bootstrap: Bootstrap = new Bootstrap(this);
-  readonly quorum: Quorum = new Quorum(this);
+  readonly majority: Majority = new Majority(this);
   readonly outOfReach: OutOfReach = new OutOfReach(this);
 
   // `serve` adds these if the node has an address.
@@ -231,7 +231,7 @@ export class Kademlia extends WithOptions implements ClientEvents, RoutingEvents
   /** Drops a node of the routing table that the application cannot reach. It counts as silent until it responds. */
   suspect(node: EncodedContact): void {
     this.liveness.recordReportedSilence(node);
-    void this.quorum.ping(node);
+    void this.majority.ping(node);
     void this.routing.removeUntilVerified(node);
   }
 

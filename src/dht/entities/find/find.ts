@@ -56,7 +56,7 @@ import { isIncompleteLookup, type RunOptions } from '../../kademlia/lookup/looku
 import { ONLY_IF_NOT_FOUND } from '../../kademlia/lookup/on-behalf.js';
 import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
 import { type LookupOutcome, type LookupStep, stepOf } from '../../kademlia/lookup/trace.js';
-import { RollCall } from '../../kademlia/quorum/roll-call.js';
+import { RollCall } from '../../kademlia/majority/roll-call.js';
 import { type Copy, isConfirmedSince, unconfirmedCopy } from '../contacts/copy.js';
 import type { WatchedValue, WatchHooks } from '../hooks.js';
 import { AnsweredCopies } from './answered-copies.js';

@@ -15,7 +15,7 @@
 // - In a network with several transports, the nodes of each were searched (`sides.ts`).
 // - No holder has a handed-off copy that is still waiting for its host's confirmation. `alive` ignores those.
 // - At most half of the responding holders are joining or closing.
-// - If holders have just crashed and others survive, one survivor has responded (`quorum/roll-call.ts`).
+// - If holders have just crashed and others survive, one survivor has responded (`majority/roll-call.ts`).
 //
 // Three further doubts each cause one retry. If no time is left for it, the verdict is:
 // - `unknown` if holders left during the search;

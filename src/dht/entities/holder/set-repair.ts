@@ -51,7 +51,7 @@ const GATHER_MS = 5_000;
 /** A version is compared only this much later. By then its host has normally reached all holders itself. */
 const IN_FLIGHT_MS = 1_000;
 /** The pause between two sets, which leaves the peers' rate limits to the application. */
-const PAUSE_MS = 5;
+const GAP_MS = 5;
 /** The pauses between attempts double, and add up to five minutes. */
 const MAX_ATTEMPTS = 7;
 
@@ -114,7 +114,7 @@ export class SetRepair {
         ? Infinity
         : this.#now + backoffMs(GATHER_MS, comparison.attempts - 1, Infinity);
       if (!isOver) this.#pending.add(id);
-      await this.#deps.alarms.sleep(PAUSE_MS);
+      await this.#deps.alarms.sleep(GAP_MS);
     }
   }
 

@@ -7,14 +7,14 @@ import type { RegistrarDeps } from './deps.js';
 
 export function isWholeGroup({
   routing,
-  quorum,
+  majority,
   bootstrap,
   liveness,
   options,
   self,
 }: RegistrarDeps): boolean {
   if (!routing.knowsNobody) return false;
-  if (quorum.isAlone) return true;
+  if (majority.isAlone) return true;
   if (!bootstrap.wasJoined) return !bootstrap.hasOtherSeeds && (options.expected ?? 1) === 1;
   if (self.isClientOnly || bootstrap.isGuest) return false;
   // Nobody has told a node without seeds of a group, so only a peer that may still run counts against it.

@@ -16,12 +16,12 @@ import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Receipt } from '../../entities/registrar/publish/acks.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import type { Majority } from '../../kademlia/majority/majority.js';
 import { times } from '../../times.js';
 import { type DeadOwner, isTransient } from './rounds.js';
 
 export interface AcquisitionDeps extends Pick<NodeDeps, 'options' | 'alarms'> {
-  readonly quorum: Pick<Quorum, 'isAlone' | 'reachesMajority'>;
+  readonly majority: Pick<Majority, 'isAlone' | 'reachesMajority'>;
   readonly groupTerms?: { readonly doAllPledge: boolean } | undefined;
   readonly roundTrip: { readonly deadlineMs: number };
   readonly registrar: { readonly triggers: { onDeferred(id: ContactId): void } };
@@ -87,10 +87,10 @@ export class Acquisition {
     { id, key }: EncodedContact,
     lost: AbortSignal,
   ): Promise<boolean> {
-    const { quorum, registrar, alarms, options } = this.#deps;
+    const { majority, registrar, alarms, options } = this.#deps;
     const announcedAt = options.runtime.now();
     const finishedInTime = await this.#awaitAnnounce(announce);
-    if (quorum.isAlone) return true;
+    if (majority.isAlone) return true;
     for (const pauseMs of RETRY_PAUSES_MS) {
       if (!this.#shouldRepeatAnnounce(lost)) break;
       registrar.triggers.onDeferred(id);
@@ -103,7 +103,7 @@ export class Acquisition {
     // Finishing in time proves nothing by itself: behind a proxy, requests across a partition fail at once.
     const holders = this.win?.holders?.slice(0, options.replicas);
     if (finishedInTime && holders?.every((holder) => this.#receipts.has(holder.id))) return true;
-    return this.#deps.groupTerms?.doAllPledge || quorum.reachesMajority(key, [], [], announcedAt);
+    return this.#deps.groupTerms?.doAllPledge || majority.reachesMajority(key, [], [], announcedAt);
   }
 
   #shouldRepeatAnnounce(lost: AbortSignal): boolean {

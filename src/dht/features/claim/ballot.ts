@@ -23,7 +23,7 @@ import type { NodeDeps } from '../../entities/deps.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import { findClosestNodes } from '../../kademlia/lookup/converge.js';
 import { likelyHolders } from '../../kademlia/lookup/holders.js';
-import { RollCall } from '../../kademlia/quorum/roll-call.js';
+import { RollCall } from '../../kademlia/majority/roll-call.js';
 import type { DeadOwner, Tally, VoteKind } from './rounds.js';
 import type { SharedLookups } from './shared-lookups.js';
 import { type Answer, isVote, type VoteRequests } from './vote-requests.js';

@@ -2,7 +2,7 @@
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import type { Majority } from '../../kademlia/majority/majority.js';
 import { Ballot, type BallotOutcome, refusalAmong, type SharedRequests } from './ballot.js';
 import type { BlockingCopies } from './blocking-copies.js';
 import type { GroupSize } from './group-size.js';
@@ -17,7 +17,7 @@ import { VoteRequests, type VoteRequestsDeps } from './vote-requests.js';
 export type BallotsDeps = MajorityBallotDeps &
   PacerDeps &
   VoteRequestsDeps & {
-    readonly quorum: Pick<Quorum, 'isAlone'>;
+    readonly majority: Pick<Majority, 'isAlone'>;
     readonly groupSize: Pick<GroupSize, 'isForming' | 'reachesQuorum'>;
     readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
     readonly unevenPartitions: Pick<UnevenPartitions, 'mayHideOwner'>;
@@ -47,13 +47,13 @@ export class Ballots {
     signal: Abortable,
     onAsking: () => void,
   ): BallotOutcome | Promise<BallotOutcome> {
-    const { quorum, reservations, blockingCopies, groupSize } = this.#deps;
+    const { majority, reservations, blockingCopies, groupSize } = this.#deps;
     const ownVote = (reservations ?? blockingCopies).vote({ id, closer: 0, deadStamp: dead.stamp });
     const ownRefusal = refusalAmong([ownVote], this.#Kind.refusals);
     if (ownRefusal !== undefined) return ownRefusal;
     if (groupSize.isForming) return { type: 'forming' };
     const vote = (): BallotOutcome | Promise<BallotOutcome> =>
-      quorum.isAlone ? { type: 'granted' } : this.askOthers(id, dead, signal, onAsking);
+      majority.isAlone ? { type: 'granted' } : this.askOthers(id, dead, signal, onAsking);
     if (this.#deps.options.quorum === undefined) return vote();
     return abortable(this.#obstacleToQuorum(), signal).then((type) =>
       type === undefined ? vote() : { type },

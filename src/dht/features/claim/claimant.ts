@@ -5,10 +5,10 @@ import { Contest } from './contest.js';
 import { Marks } from './marks.js';
 import { claimOfSetError } from './owner-search.js';
 import { Ownerships } from './ownerships.js';
-import { SilentHosts } from './silent-hosts.js';
+import { ProbedHosts } from './probed-hosts.js';
 import { Turn } from './turn.js';
 
-const parts = { Ballots, Contest, Marks, Ownerships, SilentHosts, Turn, claimOfSetError };
+const parts = { Ballots, Contest, Marks, Ownerships, ProbedHosts, Turn, claimOfSetError };
 
 export function loadClaimant(): typeof parts | Promise<typeof parts> {
   return parts;

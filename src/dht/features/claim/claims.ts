@@ -7,7 +7,7 @@
 // 1. The claimant runs a ballot: it asks the id's holders, the voters, to reserve the id (`ballot.ts`,
 //    `reservations.ts`).
 // 2. If a voter already has a copy, the claimant finds the owner. An owner that responds keeps the id.
-// 3. An unresponsive owner is probed (`silent-hosts.ts`) for `deadAfterMs` or for its lease, whichever is
+// 3. An unresponsive owner is probed (`probed-hosts.ts`) for `deadAfterMs` or for its lease, whichever is
 //    longer. The next ballot then tells the voters to ignore that owner's copy. This is a takeover.
 // 4. The winner announces its contact, and owns the id once holders have stored it (`acquisition.ts`).
 // 5. If a former owner comes back, the holders tell it that it has lost the id (`former-owners.ts`).
@@ -15,7 +15,8 @@
 // Stamps: a host gives each registration a stamp, which is the time in milliseconds on its own clock, raised
 // above all stamps that it knows for the id. A takeover names the copies to ignore by their highest stamp
 // (`deadStamp`), and the successor picks a higher one. So a successor's stamp is later even if its clock is
-// behind. Leases and waits do not use stamps: each node measures them on its own monotonic clock.
+// behind. Leases and waits do not use stamps: each node measures them on its own monotonic clock. An owner
+// adds the sleeps of its machine to that (`ElapsedClock`).
 //
 // With the option `maxLeaseMs`, the winner of step 4 needs pledges, and `pledges/rules.ts` proves that it is the only owner.
 // Step 3 then only waits for the owner's pledges to end (`pledges/pledge-wait.ts`). The rest of this note is about claims
@@ -23,8 +24,8 @@
 //
 // Invariant: deploys, scaling and crashes never give an id two running owners, as long as one of its holders
 // survives. Neither does a partition, if the owner has a lease, the group has at most k nodes, and the
-// partition drops packets and heals within times.silentNodeMs (30 s). The option `quorum` extends that to partitions
-// of any size, kind and length (`claim/group-size.ts`). Other faults are not covered; see the last list.
+// partition drops packets and heals within times.silentNodeMs (30 s). With the option `quorum`, a partition may be
+// of any size, kind and length (`claim/group-size.ts`), unless other faults come with it. Those are not covered; see the last list.
 //
 // Why two claims cannot both win:
 // - Concurrent claims: a voter reserves an id for one process at a time, and a single refusal fails a ballot.
@@ -37,12 +38,14 @@
 //   unresponsive for times.reservedMs (5 s). So a claimant relies on only those 5 s, and needs a new ballot
 //   if its ballot and announce take longer.
 // - Partitions: two claimants may have no voter in common. So if a voter or the owner is unresponsive, a
-//   claimant must also reach a majority of the id's k closest nodes (`quorum/quorum.ts`), which only one
+//   claimant must also reach a majority of the id's k closest nodes (`majority/majority.ts`), which only one
 //   side can do. An owner on the minority side gives up before its lease expires (`leases.ts`), and step 3
 //   waits that long.
 //
 // Faults that can give an id two owners (a claim is not a lock; docs/actors/best-effort.md has further cases):
 // - An owner that is paused, or is cut off without a lease, can keep running alongside its successor.
+// - With `quorum`: it counts nodes, which forget what they held when they restart or are replaced. If that happens to
+//   the holders that two quorums share, the later claimant meets no trace of the owner.
 // - Without `quorum`: after times.silentNodeMs, each side of a partition stops counting the other, and can grant the id.
 // - Without `quorum`: a firewall that refuses connections, instead of dropping packets, defeats the majority rule. The
 //   nodes behind it seem to have exited and are left out of the total, so each side finds a majority among
@@ -75,10 +78,10 @@ import type { Contest, ContestDeps } from './contest.js';
 import type { Marks, MarksDeps } from './marks.js';
 import { ownerTextOf } from './owner-text.js';
 import type { ClaimResult, Ownerships, OwnershipsDeps } from './ownerships.js';
-import type { SilentHosts, SilentHostsDeps } from './silent-hosts.js';
+import type { ProbedHosts, ProbedHostsDeps } from './probed-hosts.js';
 import type { Turn, TurnDeps } from './turn.js';
 
-export type ClaimsDeps = BallotsDeps & ContestDeps & MarksDeps & OwnershipsDeps & SilentHostsDeps;
+export type ClaimsDeps = BallotsDeps & ContestDeps & MarksDeps & OwnershipsDeps & ProbedHostsDeps;
 
 interface Call {
   readonly contest: Contest;
@@ -95,7 +98,7 @@ export class Claims {
   #marks: Marks | undefined;
   ownerships?: Ownerships;
   #ballots: Ballots | undefined;
-  silentHosts: SilentHosts | undefined;
+  probedHosts: ProbedHosts | undefined;
   /** The running find of one of each host's ids, which other claims wait for. Has at most `size` entries. */
   readonly findsOfFailedHosts = new LazyMap<ContactId, Promise<undefined>>();
   readonly #deps: ClaimsDeps;
@@ -134,14 +137,14 @@ export class Claims {
    */
   async claim(given: EncodedContact, options: ClaimOptions): Promise<ClaimResult> {
     const parts = loadClaimant();
-    const { Ballots, Contest, Marks, Ownerships, SilentHosts, Turn, claimOfSetError } =
+    const { Ballots, Contest, Marks, Ownerships, ProbedHosts, Turn, claimOfSetError } =
       parts instanceof Promise ? await parts : parts;
     options.signal?.throwIfAborted();
     this.#marks ??= new Marks(this.#deps);
     const marks = this.#marks;
     this.ownerships ??= new Ownerships(this.#deps);
     this.#ballots ??= new Ballots(this.#deps);
-    this.silentHosts ??= new SilentHosts(this.#deps, marks);
+    this.probedHosts ??= new ProbedHosts(this.#deps, marks);
     if (this.#deps.arbitration.isSet(given)) throw claimOfSetError(given.id);
     const contact = marks.addTo(given);
     if (this.size >= MAX_CALLS) throw new DisgoverError('BUSY', `${this.size} claims run or wait`);
@@ -154,7 +157,7 @@ export class Claims {
     const call: Call = {
       contest: new Contest(
         this.#deps,
-        { ballots: this.#ballots, silentHosts: this.silentHosts, ownerships: this.ownerships, marks },
+        { ballots: this.#ballots, probedHosts: this.probedHosts, ownerships: this.ownerships, marks },
         contact,
         deadAfterMs,
         turn,

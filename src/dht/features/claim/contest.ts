@@ -21,6 +21,7 @@ import { ownerTextOf } from './owner-text.js';
 import type { Ownerships } from './ownerships.js';
 import type { Pledge } from './pledges/pledge.js';
 import { PLEDGES_WAIT_MS, PledgeWait, type PledgeWaitDeps } from './pledges/pledge-wait.js';
+import type { ProbedHosts } from './probed-hosts.js';
 import {
   type AfterFind,
   afterFind,
@@ -32,7 +33,6 @@ import {
   type OwnerStatus,
   takeoverWaitMsOf,
 } from './rounds.js';
-import type { SilentHosts } from './silent-hosts.js';
 import { SplitBackoff } from './split-backoff.js';
 import type { Turn } from './turn.js';
 
@@ -57,7 +57,7 @@ export interface ContestDeps
 interface Shared {
   readonly ownerships: Pick<Ownerships, 'assertKeyMayRegister' | 'has'>;
   readonly ballots: Ballots;
-  readonly silentHosts: SilentHosts;
+  readonly probedHosts: ProbedHosts;
   readonly marks: Pick<Marks, 'isPledged'>;
 }
 
@@ -101,7 +101,7 @@ export class Contest {
   readonly #pledgeWait: PledgeWait | undefined;
   #newestRegistration: NewestRegistration;
   /**
-   * When the host of that registration first reported a restart. `silentHosts` forgets this time whenever the new
+   * When the host of that registration first reported a restart. `probedHosts` forgets this time whenever the new
    * process confirms another id, so a host in a crash loop would otherwise get a new grace period for each crash.
    */
   #hostRestartedAt: number | undefined;
@@ -247,7 +247,7 @@ export class Contest {
     dead: DeadOwner & { owner: HostCopy },
     silentSince: number,
   ): Promise<RoundResult> {
-    const { silentHosts, ownerships, ballots } = this.#shared;
+    const { probedHosts, ownerships, ballots } = this.#shared;
     const { owner } = dead;
     ownerships.assertKeyMayRegister(this.#contact, owner.contact);
     this.#noteRegistration(owner.stamp);
@@ -260,9 +260,9 @@ export class Contest {
     }
     this.keeps = 'none';
     if (voteAt === undefined) return retryAfter(this.#pauseMs);
-    const response = await silentHosts.awaitResponse(owner, voteAt, this.#signal);
+    const response = await probedHosts.awaitResponse(owner, voteAt, this.#signal);
     if (response === false) return RETRY_AT_ONCE;
-    const answer = response === true ? await abortable(silentHosts.askAgain(owner), this.#signal) : response;
+    const answer = response === true ? await abortable(probedHosts.askAgain(owner), this.#signal) : response;
     return this.#actOnHostsAnswer(owner, answer);
   }
 
@@ -273,12 +273,12 @@ export class Contest {
    * The owner must have a lease: only then do we ask other nodes whether they still hear from it.
    */
   #stepForKnownSilentOwner(): AfterFind | undefined {
-    const { silentHosts, marks } = this.#shared;
-    if (silentHosts.size === 0 || this.#hasTriedTakeOver || this.#isKnownToCluster) return undefined;
+    const { probedHosts, marks } = this.#shared;
+    if (probedHosts.size === 0 || this.#hasTriedTakeOver || this.#isKnownToCluster) return undefined;
     const copy = this.#awaitedOwner ?? knownOwnerOf(this.#deps, this.#contact.id);
     // A new process at the owner's address does not prolong its pledges.
     const isAwaited = copy !== undefined && copy === this.#awaitedOwner && marks.isPledged(copy);
-    if (!copy?.leaseMs || !(isAwaited || silentHosts.isKnownSilent(copy))) return undefined;
+    if (!copy?.leaseMs || !(isAwaited || probedHosts.isKnownSilent(copy))) return undefined;
     if (Math.max(copy.stamp, this.#ignoredStamp) < this.#newestRegistration.stamp) return undefined;
     this.#awaitedOwner = copy;
     this.#turn.releaseBallotSlot();
@@ -365,17 +365,17 @@ export class Contest {
   async #awaitHost(copy: HostCopy, until: number): Promise<RoundResult> {
     this.#awaitedOwner = copy;
     this.#noteRegistration(copy.stamp);
-    this.#hostRestartedAt ??= this.#shared.silentHosts.restartedAt(copy);
+    this.#hostRestartedAt ??= this.#shared.probedHosts.restartedAt(copy);
     const restartGraceMs = this.#hostRestartedAt === undefined ? 0 : times.restartGraceMs;
     this.#turn.extendDeadline(takeoverWaitMsOf(copy, this.#deadAfterMs) + restartGraceMs);
-    const response = await this.#shared.silentHosts.awaitResponse(copy, until, this.#signal);
+    const response = await this.#shared.probedHosts.awaitResponse(copy, until, this.#signal);
     if (typeof response === 'object') return this.#actOnHostsAnswer(copy, response);
-    this.#hostRestartedAt ??= this.#shared.silentHosts.restartedAt(copy);
+    this.#hostRestartedAt ??= this.#shared.probedHosts.restartedAt(copy);
     const isRestartGraceOver = this.#now >= (this.#hostRestartedAt ?? Infinity) + times.restartGraceMs;
     // The host has not responded, so start the next round. Its find decides whether we have waited long enough.
     if (!response && !isRestartGraceOver) return RETRY_AT_ONCE;
     // Ask now, not through another find: by then, an overloaded host may be unresponsive again.
-    const confirmation = await abortable(this.#shared.silentHosts.askAgain(copy), this.#signal);
+    const confirmation = await abortable(this.#shared.probedHosts.askAgain(copy), this.#signal);
     const isStillStarting = confirmation.type === 'silent' && confirmation.isStarting;
     if (isStillStarting) this.#hostRestartedAt ??= this.#now;
     // A restarted host that has not registered the id in time counts as dead.
@@ -406,13 +406,13 @@ export class Contest {
 
   /** Runs a ballot with the next group. If it would replace an owner, first checks once more that the owner is dead. */
   async #runBallotInGroup(dead: DeadOwner): Promise<RoundResult> {
-    const { ballots, ownerships, silentHosts } = this.#shared;
+    const { ballots, ownerships, probedHosts } = this.#shared;
     const group = ballots.pacer.awaitGroup();
     if (group !== undefined) await abortable(group, this.#signal);
     if (dead.owner === undefined) return this.#runBallot(dead);
     ownerships.assertKeyMayRegister(this.#contact, dead.owner.contact);
     this.#whyUndecided = 'its host is silent, and so are most of the closest nodes';
-    const isDead = silentHosts.isDead(dead.owner, takeoverWaitMsOf(dead.owner, this.#deadAfterMs));
+    const isDead = probedHosts.isDead(dead.owner, takeoverWaitMsOf(dead.owner, this.#deadAfterMs));
     return (await abortable(isDead, this.#signal)) ? this.#runBallot(dead) : retryAfter(this.#pauseMs);
   }
 

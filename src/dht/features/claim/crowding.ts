@@ -8,7 +8,7 @@ import type { Reporter } from '../../../base/conditions.js';
 import { DisgoverError } from '../../../base/errors.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import type { Majority } from '../../kademlia/majority/majority.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
@@ -20,7 +20,7 @@ export interface CrowdingDeps {
   readonly routing: Pick<Routing, 'size' | 'closest'>;
   readonly reports: Pick<Reporter, 'raise'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'track' | 'hasDeparted'>;
-  readonly quorum: Pick<Quorum, 'ping'>;
+  readonly majority: Pick<Majority, 'ping'>;
 }
 
 export class Crowding {
@@ -64,15 +64,15 @@ export class Crowding {
   }
 
   async #count(): Promise<void> {
-    const { options, self, routing, liveness, quorum, reports } = this.#deps;
+    const { options, self, routing, liveness, majority, reports } = this.#deps;
     const nodes = routing.closest(self.contact.key, 4 * this.#quorum);
     const now = options.runtime.now();
     const hasResponded = (node: EncodedContact) => liveness.reachedAt(node) >= now;
     const ping = async (node: EncodedContact) => {
       const before = liveness.reachedAt(node);
-      await quorum.ping(node);
+      await majority.ping(node);
       // That PING was already under way.
-      if (!hasResponded(node) && liveness.reachedAt(node) > before) await quorum.ping(node);
+      if (!hasResponded(node) && liveness.reachedAt(node) > before) await majority.ping(node);
     };
     await Promise.all(nodes.map(ping));
     const responders = nodes.filter(hasResponded);

@@ -1,4 +1,4 @@
-// Holds claims back while this node is in touch with too few others. `quorum.ts` asks for a majority of the nodes that we
+// Holds claims back while this node is in touch with too few others. `majority.ts` asks for a majority of the nodes that we
 // know, and a group that is still forming, or has been split for long, may know only its own part. The two options
 // `expect` and `quorum` give a number that does not depend on what we know.
 //
@@ -17,7 +17,7 @@ import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import { type Quorum, RECENT_RESPONSE_MS } from '../../kademlia/quorum/quorum.js';
+import { type Majority, RECENT_RESPONSE_MS } from '../../kademlia/majority/majority.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
@@ -31,7 +31,7 @@ export interface GroupSizeDeps extends CrowdingDeps {
   readonly routing: Pick<Routing, 'size' | 'closest' | 'checkLiveness' | 'verifyWaitingNodes'>;
   readonly reports: Pick<Reporter, 'raise'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes' | 'track' | 'hasDeparted'>;
-  readonly quorum: Pick<Quorum, 'ping'>;
+  readonly majority: Pick<Majority, 'ping'>;
   readonly peers: { offerConnectedPeers(): void };
   readonly selfLookup: { runNow(): Promise<void> };
   readonly groupTerms:
@@ -134,7 +134,7 @@ export class GroupSize {
 
   /** Says why the quorum is missing, if it is. An idle node would not notice that for long, so this also pings quiet peers. */
   checkQuorum(): string | undefined {
-    const { options, self, routing, liveness, quorum } = this.#deps;
+    const { options, self, routing, liveness, majority } = this.#deps;
     if (options.quorum === undefined) return undefined;
     const needed = this.#quorumInForce - this.#selfCount;
     void this.#meetNeighbours();
@@ -142,13 +142,13 @@ export class GroupSize {
     this.meetMoreNodes(this.#knownCount < 2 * options.quorum - 1);
     if (needed > 0)
       for (const node of routing.closest(self.contact.key, needed))
-        if (liveness.reachedAt(node) < options.runtime.now() - QUIET_MS) void quorum.ping(node);
+        if (liveness.reachedAt(node) < options.runtime.now() - QUIET_MS) void majority.ping(node);
     return this.#whyBelowQuorum;
   }
 
   /** Whether as many nodes respond as the option `quorum` demands, including this one. Never rejects. */
   reachesQuorum(): boolean | Promise<boolean> {
-    const { options, self, routing, liveness, quorum } = this.#deps;
+    const { options, self, routing, liveness, majority } = this.#deps;
     if (options.quorum === undefined) return true;
     const meeting = this.#meetNeighbours();
     if (meeting !== undefined) return meeting.then(() => this.reachesQuorum());
@@ -164,7 +164,7 @@ export class GroupSize {
     const isEnough = () => nodes.filter(isReached).length >= needed;
     if (isEnough()) return true;
     return new Promise((resolve) => {
-      const pings = nodes.filter((node) => !isReached(node)).map((node) => quorum.ping(node));
+      const pings = nodes.filter((node) => !isReached(node)).map((node) => majority.ping(node));
       for (const ping of pings) void ping.then(() => isEnough() && resolve(true));
       void Promise.all(pings).then(() => resolve(isEnough()));
     });

@@ -13,7 +13,7 @@ import { processOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import { type Quorum, RECENT_RESPONSE_MS } from '../../kademlia/quorum/quorum.js';
+import { type Majority, RECENT_RESPONSE_MS } from '../../kademlia/majority/majority.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { ResolvedOptions } from '../../options.js';
 
@@ -23,10 +23,10 @@ export interface IndirectProbesDeps {
   readonly routing: Pick<Routing, 'closest' | 'storedContactOf'>;
   readonly client: Pick<RpcClient, 'askToProbe'>;
   readonly liveness: Liveness;
-  readonly quorum: Pick<Quorum, 'ping'>;
+  readonly majority: Pick<Majority, 'ping'>;
 }
 
-const PAUSE_MS = 8_000;
+const INTERVAL_MS = 8_000;
 const HELPERS = 3;
 /** A helper that reaches the peer has just heard from it. Older news may predate the peer's end. */
 export const MAX_HEARD_MS = 2_000;
@@ -45,7 +45,7 @@ export class IndirectProbes {
     if (this.#isRunning) return;
     this.#isRunning = true;
     while (liveness.recentlySilentNodes().length > 0) {
-      await alarms.sleep(PAUSE_MS);
+      await alarms.sleep(INTERVAL_MS);
       for (const node of liveness.recentlySilentNodes().slice(-options.k)) this.#askAbout(node);
     }
     this.#isRunning = false;
@@ -53,23 +53,23 @@ export class IndirectProbes {
 
   /** The helper's side. It pings only a node of its own routing table, so an asker cannot aim it anywhere. */
   probe(suspect: EncodedContact): Promise<void> | undefined {
-    const { routing, liveness, quorum, options } = this.#deps;
+    const { routing, liveness, majority, options } = this.#deps;
     const node = routing.storedContactOf(suspect);
     if (node === undefined || processOf(node) !== processOf(suspect)) return undefined;
     const hasJustResponded = liveness.reachedAt(node) >= options.runtime.now() - RECENT_RESPONSE_MS;
-    return hasJustResponded ? undefined : quorum.ping(node);
+    return hasJustResponded ? undefined : majority.ping(node);
   }
 
   #askAbout(node: EncodedContact): void {
-    const { routing, client, liveness, quorum, options } = this.#deps;
+    const { routing, client, liveness, majority, options } = this.#deps;
     const { runtime, k } = options;
     const askedAt = runtime.now();
     const onHeard = (msAgo: number | undefined) => {
       if (msAgo === undefined || msAgo > MAX_HEARD_MS) return;
       // The peer may stay within the helper's reach until we ask again, so its time starts no earlier than that.
-      liveness.postponeSilence(node, askedAt + PAUSE_MS);
+      liveness.postponeSilence(node, askedAt + INTERVAL_MS);
       // Lookups skip the peer, so nothing else would notice that the link works again.
-      void quorum.ping(node);
+      void majority.ping(node);
     };
     const neighbours = routing.closest(node.key, k).filter(({ id }) => id !== node.id);
     for (const helper of picked(runtime, neighbours, HELPERS))

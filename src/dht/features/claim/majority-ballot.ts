@@ -4,12 +4,12 @@
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import type { Majority } from '../../kademlia/majority/majority.js';
 import { Ballot, type BallotDeps, type Count, isAmong, type Refusal, type SharedRequests } from './ballot.js';
 import { countVotes, type DeadOwner, NO_STAMP } from './rounds.js';
 
 export interface MajorityBallotDeps extends BallotDeps {
-  readonly quorum: Pick<Quorum, 'reachesMajority'>;
+  readonly majority: Pick<Majority, 'reachesMajority'>;
 }
 
 export class MajorityBallot extends Ballot {
@@ -59,7 +59,7 @@ export class MajorityBallot extends Ballot {
    * this second chance because it may be the only node that knows of an earlier owner.
    */
   async #countWithout(silentVoters: readonly EncodedContact[], signal: Abortable): Promise<Count> {
-    const majority = this.#deps.quorum.reachesMajority(this.key, this.rollCall.listed, silentVoters);
+    const majority = this.#deps.majority.reachesMajority(this.key, this.rollCall.listed, silentVoters);
     if (await abortable(majority, signal)) return 'granted';
     return silentVoters.some((voter) => this.hasReplied(voter)) ? 'again' : 'undecided';
   }

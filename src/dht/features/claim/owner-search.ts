@@ -21,8 +21,8 @@ import { type ReadOptions, reads } from '../../entities/find/reads.js';
 import type { Handoff } from '../../entities/holder/handoff.js';
 import type { Marks } from './marks.js';
 import type { Ownerships } from './ownerships.js';
+import type { ProbedHosts } from './probed-hosts.js';
 import type { OwnerStatus } from './rounds.js';
-import type { SilentHosts } from './silent-hosts.js';
 
 export interface OwnerSearchDeps
   extends Pick<NodeDeps, 'options' | 'alarms' | 'arbitration' | 'contacts' | 'finder' | 'routing'> {
@@ -35,7 +35,7 @@ export interface OwnerSearchDeps
 
 interface Shared {
   readonly ownerships: Pick<Ownerships, 'has'>;
-  readonly silentHosts: SilentHosts;
+  readonly probedHosts: ProbedHosts;
   readonly marks: Pick<Marks, 'isPledged'>;
 }
 
@@ -74,7 +74,7 @@ export class OwnerSearch {
       this.#assertIsNotSet(copy);
       const isHostResponding = copy.silent !== 'host';
       if (isHostResponding) {
-        this.#shared.silentHosts.stopProbing(copy);
+        this.#shared.probedHosts.stopProbing(copy);
         return { type: 'living', contact: copy.contact };
       }
       if (!reservedByCluster) return this.startProbing(copy);
@@ -87,11 +87,11 @@ export class OwnerSearch {
   }
 
   startProbing(copy: HostCopy): OwnerStatus {
-    const { marks, silentHosts } = this.#shared;
+    const { marks, probedHosts } = this.#shared;
     return {
       type: marks.isPledged(copy) ? 'pledged' : 'silent',
       copy,
-      silentSince: silentHosts.startProbing(copy),
+      silentSince: probedHosts.startProbing(copy),
     };
   }
 
@@ -108,7 +108,7 @@ export class OwnerSearch {
     const { contacts } = this.#deps;
     const copy = contacts.bestKnownCopy(this.#contact.id);
     if (copy !== undefined && isHostCopy(copy) && !this.#isOurRegistration(copy))
-      this.#shared.silentHosts.probeDuring(copy, find);
+      this.#shared.probedHosts.probeDuring(copy, find);
   }
 
   /** A set is merged from the contacts of several hosts, so no single host can claim it. */

@@ -18,14 +18,24 @@ export interface ClaimPingDeps {
   readonly ledger?: Pick<Ledger, 'apply'> | undefined;
 }
 
-export function onBook(requestId: number, book: BookChanges, asker: Session, { groupTerms, ledger }: ClaimPingDeps): Pong | Refusal {
+export function onBook(
+  requestId: number,
+  book: BookChanges,
+  asker: Session,
+  { groupTerms, ledger }: ClaimPingDeps,
+): Pong | Refusal {
   // A response without `pledged` would count as a pledge, which is right only for a node that has no `maxLeaseMs`.
   if (groupTerms && !ledger) return new Refusal('RATE_LIMITED', 'this node does not listen yet');
   return { type: 'pong', requestId, pledged: ledger?.apply(book, (asker.peer as EncodedContact).id) };
 }
 
 /** Says when we have last heard from the suspect. With `probe`, we ping it first. */
-export function onSuspect(requestId: number, suspect: EncodedContact, probe: boolean | undefined, deps: ClaimPingDeps): Pong | Promise<Pong> {
+export function onSuspect(
+  requestId: number,
+  suspect: EncodedContact,
+  probe: boolean | undefined,
+  deps: ClaimPingDeps,
+): Pong | Promise<Pong> {
   const report = (): Pong => ({ type: 'pong', requestId, heardMs: msSinceHeard(suspect, deps) });
   return (probe ? deps.indirectProbes.probe(suspect) : undefined)?.then(report) ?? report();
 }

@@ -2,7 +2,7 @@
 // finds do not see reservations.
 //
 // A reservation normally ends when its claimant announces a contact. Otherwise two durations apply:
-// - It expires limits.cacheMs (30 s) after it was last granted, whatever the claimant does.
+// - It expires LIFETIME_MS (30 s) after it was last granted, whatever the claimant does.
 // - When a rival asks for the id, the voter pings the claimant. The reservation ends early if the claimant
 //   has given up, or does not respond and was last heard from times.reservedMs (5 s) ago or more.
 //
@@ -22,7 +22,7 @@ import type { SessionPool } from '../../../net/session/session-pool.js';
 import type { Copy } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { JoinState } from '../../join-report.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import type { Majority } from '../../kademlia/majority/majority.js';
 import { times } from '../../times.js';
 import type { BlockingCopies } from './blocking-copies.js';
 import { NO_STAMP } from './rounds.js';
@@ -36,7 +36,7 @@ export interface ReservationsDeps
     | undefined;
   readonly bootstrap: { readonly state: JoinState; readonly wasJoined: boolean };
   readonly pool: Pick<SessionPool, 'get' | 'active'>;
-  readonly quorum: Pick<Quorum, 'mayBeCutOff'>;
+  readonly majority: Pick<Majority, 'mayBeCutOff'>;
   readonly groupTerms?: { readonly doAllPledge: boolean } | undefined;
   readonly groupSize: { readonly isForming: boolean };
   readonly claims: { isClaiming(id: ContactId): boolean };
@@ -64,6 +64,9 @@ interface Reservation {
 }
 
 const MAX_UNGRANTED_TAKEOVERS = 1_024;
+
+/** How long a reservation lasts after it was last granted. */
+const LIFETIME_MS = 30_000;
 
 export class Reservations {
   readonly #deps: ReservationsDeps;
@@ -108,7 +111,7 @@ export class Reservations {
       verdict = 'yield';
     else verdict = this.#reserve(id, session, deadStamp);
     if (session?.peer && deadStamp > NO_STAMP && verdict !== 'granted' && verdict !== 'taken') {
-      const expiresAt = this.#deps.options.runtime.now() + limits.cacheMs;
+      const expiresAt = this.#deps.options.runtime.now() + LIFETIME_MS;
       this.#ungrantedTakeovers.set(`${id} ${processOf(session.peer)}`, { deadStamp, expiresAt });
     }
     // The claimant knows `closer` nodes that are closer to the id than we are. Tell it if we know more.
@@ -124,11 +127,11 @@ export class Reservations {
    *   one may never have heard of the nodes on the other side. With pledges, it needs a quorum anyway.
    */
   #mustAbstain(key: Key, { peer, usesPledges }: Session): boolean {
-    const { contacts, bootstrap, quorum, groupSize } = this.#deps;
+    const { contacts, bootstrap, majority, groupSize } = this.#deps;
     const hasNeverReachedGroup = bootstrap.state === 'isolated' && !bootstrap.wasJoined;
     if (hasNeverReachedGroup || groupSize.isForming || contacts.held.mayHaveEvicted(key)) return true;
     const isClaimantClientOnly = peer?.addresses.length === 0;
-    return isClaimantClientOnly && !usesPledges && quorum.mayBeCutOff(key);
+    return isClaimantClientOnly && !usesPledges && majority.mayBeCutOff(key);
   }
 
   /** The newest `stamp` that the claimant's takeover replaces, or NO_STAMP if it has asked for none. */
@@ -190,7 +193,7 @@ export class Reservations {
     // Delete before setting, so that the map stays in order of expiry.
     this.#reservations.delete(id);
     if (!this.#tryMakeRoom()) return 'abstains';
-    const expiresAt = now + limits.cacheMs;
+    const expiresAt = now + LIFETIME_MS;
     this.#reservations.set(id, {
       claimant,
       deadStamp,

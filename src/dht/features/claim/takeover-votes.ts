@@ -14,7 +14,7 @@ import { type Copy, isActor } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
 
 export interface TakeoverVotesDeps extends Pick<NodeDeps, 'options'> {
-  readonly claims: { readonly silentHosts: { onHostResumed(node: EncodedContact): void } | undefined };
+  readonly claims: { readonly probedHosts: { onHostResumed(node: EncodedContact): void } | undefined };
 }
 
 const LONGEST_LEASE_MS = limits.registrationMs / 3;
@@ -66,7 +66,7 @@ export class TakeoverVotes {
     const isProved = hasProvedKey || reachedAt.length > 0;
     if (!isProved || !this.#hasRoomFor(key)) return undefined;
     this.#resumedAt.set(key, this.#now);
-    this.#deps.claims.silentHosts?.onHostResumed(host);
+    this.#deps.claims.probedHosts?.onHostResumed(host);
     const touchedAt = Math.max(this.#completeSince, this.#votedAt.get(host.id) ?? NEVER);
     return Math.min(Math.floor(this.#now - touchedAt), ANY_AGE);
   }

@@ -1,15 +1,16 @@
 // When two nodes claim the same id at once, a voter tells one node to retry and the other to back off. A poor choice
 // delays the claim, but cannot give the id two owners.
 //
-// Claimants are ranked by a hash of the id and their node id, so that no node wins all ties. Releases up to 0.7.0 rank them by
-// node id alone. If voters disagree, both claimants may insist or both may yield, and then neither wins.
+// The rule: claimants are ranked by a hash of the id and their node id, so that no node wins all ties. A claimant yields to the
+// holder of the reservation if that ranks first. It also yields to the first in rank that the voter has just refused. Otherwise
+// all that outrank the present holder would retry, and keep taking votes from that one.
 //
-// A claimant also yields to the first in rank that the voter has just refused. Otherwise all that outrank the present holder
-// of the reservation would retry, and keep taking votes from that one.
+// The fallback: releases up to 0.7.0 rank by node id alone. If voters disagree, both claimants may insist or both may yield,
+// and then neither wins. So a voter that keeps refusing a claimant ranks by node id too, until the tie ends. Voters do not all
+// switch at the same moment, which prolongs a tie among many claimants. So unless a voter is connected to a node of such a
+// release, it switches only after times.reservedMs.
 //
-// Invariant: a voter that keeps refusing a claimant goes back to node ids, until the tie ends. So all voters come to agree.
-// Voters do not all go back at the same moment, which prolongs a tie among many claimants. So unless a voter is connected
-// to a node of such a release, it goes back only after times.reservedMs.
+// Invariant: in a tie that lasts, all voters come to agree on the ranks.
 
 import { utf8 } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -36,7 +37,7 @@ interface Tie {
   readonly refusedBallots: Map<ContactId, number>;
   readonly since: number;
   askedAt: number;
-  isStuck: boolean;
+  ranksByNodeId: boolean;
   leader?: { readonly node: EncodedContact; readonly askedAt: number };
 }
 
@@ -54,10 +55,10 @@ export class Ties {
     const tie: Tie =
       last && now - last.askedAt < TIE_ENDS_MS
         ? last
-        : { refusedBallots: new Map(), since: now, askedAt: now, isStuck: false };
+        : { refusedBallots: new Map(), since: now, askedAt: now, ranksByNodeId: false };
     const ballots = tie.refusedBallots.get(claimant.id) ?? 0;
     tie.askedAt = now;
-    tie.isStuck ||=
+    tie.ranksByNodeId ||=
       ballots >= BALLOTS_BY_HASH && (now - tie.since >= times.reservedMs || this.#hasPeerWithoutRanks());
     this.#ties.set(id, tie);
     const leader = tie.leader && now - tie.leader.askedAt < LEADS_MS ? tie.leader.node : claimant;
@@ -70,12 +71,12 @@ export class Ties {
 
   /** Goes back to node ids at once, for a tie in which some voter is known to use them. */
   ignoreRanks(id: ContactId, now: number): void {
-    this.#ties.set(id, { refusedBallots: new Map(), since: now, askedAt: now, isStuck: true });
+    this.#ties.set(id, { refusedBallots: new Map(), since: now, askedAt: now, ranksByNodeId: true });
   }
 
   /** Whether the claimant has priority over the other one. */
   precedes(id: ContactId, claimant: EncodedContact, other: EncodedContact): boolean {
-    const lead = this.#ties.get(id)?.isStuck ? 0 : rankOf(id, other.id) - rankOf(id, claimant.id);
+    const lead = this.#ties.get(id)?.ranksByNodeId ? 0 : rankOf(id, other.id) - rankOf(id, claimant.id);
     return lead === 0 ? processOf(claimant) < processOf(other) : lead > 0;
   }
 

@@ -13,7 +13,7 @@ import { LatestMap } from '../../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import type { Majority } from '../../kademlia/majority/majority.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
@@ -26,7 +26,7 @@ export interface UnevenPartitionsDeps {
   readonly routing: Pick<Routing, 'contacts' | 'lostNodes'>;
   readonly client: Pick<RpcClient, 'askToProbe'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'isSilent'>;
-  readonly quorum: Pick<Quorum, 'ping'>;
+  readonly majority: Pick<Majority, 'ping'>;
 }
 
 /** A node that has responded within this time is not missed. No other side can have replaced it as a holder so soon. */
@@ -92,10 +92,12 @@ export class UnevenPartitions {
 
   /** Resolves to the nodes of the table that respond, as soon as few are missed or all PINGs have ended. */
   async #pingAll(): Promise<EncodedContact[]> {
-    const { routing, liveness, quorum, options } = this.#deps;
+    const { routing, liveness, majority, options } = this.#deps;
     const since = options.runtime.now() - FRESH_MS;
     const responds = (node: EncodedContact) => !liveness.isSilent(node) && liveness.reachedAt(node) >= since;
-    const pings = [...routing.contacts()].filter((node) => !responds(node)).map((node) => quorum.ping(node));
+    const pings = [...routing.contacts()]
+      .filter((node) => !responds(node))
+      .map((node) => majority.ping(node));
     await new Promise((resolve) => {
       for (const ping of pings) void ping.then(() => this.#missesFew() && resolve(undefined));
       void Promise.all(pings).then(resolve);

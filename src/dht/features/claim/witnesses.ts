@@ -15,13 +15,13 @@ import { closestOf } from '../../../base/id/closest-list.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import { closestAndSilentNodes } from '../../kademlia/quorum/counted-nodes.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import { closestAndSilentNodes } from '../../kademlia/majority/counted-nodes.js';
+import type { Majority } from '../../kademlia/majority/majority.js';
 
 export interface WitnessesDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {
   readonly liveness: Liveness;
   readonly peers: { offerConnectedPeers(): void };
-  readonly quorum: Pick<Quorum, 'ping' | 'isAlone'>;
+  readonly majority: Pick<Majority, 'ping' | 'isAlone'>;
   readonly registrar: { readonly relays: readonly EncodedContact[] };
 }
 
@@ -83,14 +83,14 @@ export class Witnesses {
 
   /** `enough` means the nodes that a renewal needs, plus a spare. The most recently reached have open sessions. */
   ping(which: 'relays' | 'enough' | 'all', now: number): void {
-    const { registrar, quorum, routing, options } = this.#deps;
+    const { registrar, majority, routing, options } = this.#deps;
     const { relays } = registrar;
     const nodes = this.#nodes.slice(0, { relays: 0, enough: this.#needed + 1, all: undefined }[which]);
     this.pingedAt = now;
     // A node that the table lacks would count for a claimant, but not for us.
     this.#deps.peers.offerConnectedPeers();
     routing.verifyWaitingNodes();
-    for (const node of [...nodes, ...relays]) void quorum.ping(node);
+    for (const node of [...nodes, ...relays]) void majority.ping(node);
     // For a neighbour, `checkLiveness` asks for the nodes near us, and adds the new ones to the routing table.
     if (relays[0] !== undefined && routing.size < options.k) routing.checkLiveness(relays[0]);
   }
@@ -122,8 +122,8 @@ export class Witnesses {
   }
 
   #hasLeftGroup(node: EncodedContact): boolean {
-    const { liveness, options, quorum } = this.#deps;
-    if (quorum.isAlone) return true;
+    const { liveness, options, majority } = this.#deps;
+    if (majority.isAlone) return true;
     const mayRunAlone = options.expected === 1;
     // A refused connection can mean an exit or a firewall. `isGone` assumes an exit at once, and `isSurelyGone`
     // only after some other node has responded.

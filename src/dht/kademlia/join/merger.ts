@@ -10,7 +10,7 @@
 // 3. For each of its buckets, it *invites* a node of each network, with a FIND-NODE for that node's own key.
 // 4. An invited node treats the inviter as such a seed. It invites only for the buckets that are nearer than the inviter.
 //
-// Invariant: an invitation costs one lookup, at most once in PAUSE_MS, and spreads only if that lookup has met another network.
+// Invariant: an invitation costs one lookup, at most once in MIN_INTERVAL_MS, and spreads only if that lookup has met another network.
 // Each step halves the key space, so the invitations end.
 
 import { equalBytes } from '../../../base/id/bytes.js';
@@ -25,7 +25,7 @@ export interface MergerDeps extends Pick<KademliaDeps, 'options' | 'self' | 'rou
   readonly peers: { findNode(node: EncodedContact, target: Key): Promise<readonly EncodedContact[]> };
 }
 
-const PAUSE_MS = 10_000;
+const MIN_INTERVAL_MS = 10_000;
 /** In our own network, a lookup ends at our neighbours. One that has begun to merge with ours has about half of them. */
 const SAME_NETWORK = 0.8;
 const ALL_BUCKETS = 8 * keyBytes;
@@ -59,7 +59,7 @@ export class Merger {
 
   #mayTry(): boolean {
     const now = this.#deps.options.runtime.now();
-    if (now < this.#triedAt + PAUSE_MS) return false;
+    if (now < this.#triedAt + MIN_INTERVAL_MS) return false;
     this.#triedAt = now;
     return true;
   }

@@ -42,7 +42,7 @@ const FEW_ENTRIES = 4;
 /** If a lost node's bucket has fewer entries than this, we count as one of that node's closest neighbours. */
 const NEARLY_EMPTY_BUCKET_SIZE = 2;
 /** A node that has answered within this time is not checked again. That saves work when many join at once. */
-const RECENT_RESPONSE_MS = 60_000;
+const RECHECK_AFTER_MS = 60_000;
 
 /** After so long without a response from any node, the table no longer shows that we are connected. */
 const QUIET_MS = 10_000;
@@ -605,7 +605,7 @@ export class Routing implements CheckedTable {
 
   #hasRespondedRecently({ key }: EncodedContact): boolean {
     const entry = this.#table.getByKey(key);
-    return entry !== undefined && entry.verifiedAt > this.#deps.runtime.now() - RECENT_RESPONSE_MS;
+    return entry !== undefined && entry.verifiedAt > this.#deps.runtime.now() - RECHECK_AFTER_MS;
   }
 
   /**

@@ -32,7 +32,7 @@ function isOwner({
     options: { runtime, replicas: 3 },
     alarms: new Alarms(runtime),
     roundTrip: { deadlineMs: 500 },
-    quorum: { isAlone: false, reachesMajority: async () => reachesMajority },
+    majority: { isAlone: false, reachesMajority: async () => reachesMajority },
     registrar: { triggers: { onDeferred: () => receive(repeated) } },
   };
   const win: Win = {

@@ -17,7 +17,7 @@ describe('Leases', () => {
       routing: { verifyWaitingNodes() {}, closest: () => ['a', 'b', 'c'].map((name) => encodedNodeOf(name)) },
       liveness: new Liveness(runtime),
       peers: { offerConnectedPeers() {} },
-      quorum: { ping: async () => {} },
+      majority: { ping: async () => {} },
       registrar: { relays: [] },
     };
     const [slowAt, quickAt] = [runtime.now(), runtime.now() + 4_000];

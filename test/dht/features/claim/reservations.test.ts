@@ -49,7 +49,7 @@ class Voter extends AskedHosts {
     contacts: this.contacts,
     routing: { isAmongClosest: () => true, hasAnsweredAt: () => false, checkAddress() {} },
     bootstrap: { state: 'joined', wasJoined: true },
-    quorum: { mayBeCutOff: () => false },
+    majority: { mayBeCutOff: () => false },
     takeoverVotes: new TakeoverVotes({ options: { runtime: this.runtime } } as never),
     groupSize: { isForming: false },
     claims: { isClaiming: () => this.isClaiming },

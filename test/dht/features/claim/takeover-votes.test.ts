@@ -3,7 +3,7 @@ import { limits } from '../../../../src/base/limits.js';
 import { HOST_KEY } from '../../../../src/base/local-view.js';
 import { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
 import { unconfirmedCopy } from '../../../../src/dht/entities/contacts/copy.js';
-import { SilentHosts } from '../../../../src/dht/features/claim/silent-hosts.js';
+import { ProbedHosts } from '../../../../src/dht/features/claim/probed-hosts.js';
 import { TakeoverVotes } from '../../../../src/dht/features/claim/takeover-votes.js';
 import { VirtualRuntime } from '../../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from '../../../support/contacts.js';
@@ -27,7 +27,7 @@ describe('TakeoverVotes', () => {
     runtime = new VirtualRuntime();
     votes = new TakeoverVotes({
       options: { runtime } as never,
-      claims: { silentHosts: { onHostResumed() {} } },
+      claims: { probedHosts: { onHostResumed() {} } },
     });
     await runtime.advance(60_000);
   });
@@ -40,7 +40,7 @@ describe('TakeoverVotes', () => {
 
   it('ends the silence of a host that resumes, but not for another key that names its address', () => {
     const hang = () => new Promise(() => {});
-    const silentHosts = new SilentHosts(
+    const probedHosts = new ProbedHosts(
       {
         options: { runtime },
         alarms: { sleep: hang },
@@ -48,7 +48,7 @@ describe('TakeoverVotes', () => {
         liveness: { prolongQuarantine() {} },
         routing: { verifyWaitingNodes() {}, lastIdAt() {}, closest: () => [] },
         client: { confirm: hang },
-        quorum: { reachesMajority: hang },
+        majority: { reachesMajority: hang },
         groupSize: { reachesQuorum: hang },
       } as never,
       { isPledged: () => false },
@@ -56,11 +56,11 @@ describe('TakeoverVotes', () => {
     const transport = { type: 'memory', host: 'owner', port: 1 };
     const atOwnersAddress = (name: string) => EncodedContact.from({ id: encodedNodeOf(name).id, transport });
     const copy = { ...actorOf('a'), contact: atOwnersAddress('actor') };
-    votes = new TakeoverVotes({ options: { runtime } as never, claims: { silentHosts } });
-    silentHosts.startProbing(copy);
+    votes = new TakeoverVotes({ options: { runtime } as never, claims: { probedHosts } });
+    probedHosts.startProbing(copy);
     const isSilentAfter = (name: string) => {
       votes.onResuming({ peer: atOwnersAddress(name), hasProvedKey: true } as never);
-      return silentHosts.isKnownSilent(copy);
+      return probedHosts.isKnownSilent(copy);
     };
     expect(['liar', 'a'].map(isSilentAfter)).to.deep.equal([true, false]);
   });

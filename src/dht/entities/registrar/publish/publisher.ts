@@ -12,7 +12,7 @@ import { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../../base/wire/frames.js';
 import type { NodesQuery } from '../../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../../net/session/dial-policy.js';
-import { RollCall } from '../../../kademlia/quorum/roll-call.js';
+import { RollCall } from '../../../kademlia/majority/roll-call.js';
 import { times } from '../../../times.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
 import type { Relays } from '../../relay/relays.js';

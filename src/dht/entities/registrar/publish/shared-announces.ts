@@ -51,20 +51,17 @@ export class SharedAnnounces {
     holders: readonly EncodedContact[],
     signal: Abortable,
   ): Promise<boolean> {
+    const first = await this.#enqueue(contact, holders, holders, signal);
+    const newHolders = otherHoldersIn(first, holders);
+    if (newHolders.length + countOf('exited', first) === 0) return areEnough(first);
+
+    // The holders have changed since they voted. Only where every node is a holder do we know the new ones without a lookup.
     const { lookupRunner } = this.#deps;
-    let outcomes = await this.#enqueue(contact, holders, holders, signal);
-    const countOf = (type: Outcome['type']) => outcomes.filter((outcome) => outcome.type === type).length;
-    const named = otherHoldersIn(outcomes, holders);
-    if (named.length + countOf('exited') > 0) {
-      const known = [...holders, ...named];
-      if (!lookupRunner.isEveryNodeHolder || known.length >= lookupRunner.replicas) return false;
-      const newHolders = named.filter((node) => lookupRunner.isEligible(node));
-      const more = newHolders.length > 0 ? await this.#enqueue(contact, newHolders, known, signal) : [];
-      if (otherHoldersIn(more, known).length > 0) return false;
-      outcomes = [...outcomes, ...more];
-    }
-    const acks = countOf('acked');
-    return acks > 0 && countOf('unusual') === 0 && ackLevelOf(acks, acks + countOf('missed')) === 'enough';
+    const allHolders = [...holders, ...newHolders];
+    if (!lookupRunner.isEveryNodeHolder || allHolders.length >= lookupRunner.replicas) return false;
+    const receivers = newHolders.filter((node) => lookupRunner.isEligible(node));
+    const second = receivers.length > 0 ? await this.#enqueue(contact, receivers, allHolders, signal) : [];
+    return otherHoldersIn(second, allHolders).length === 0 && areEnough([...first, ...second]);
   }
 
   #enqueue(
@@ -139,6 +136,16 @@ export class SharedAnnounces {
     if (outcome.type === 'missed' && !signal.aborted) this.#deps.redelivery.toHolder(holder, id);
     if (outcomes.push(outcome) === holders.length) announce.resolve(outcomes);
   }
+}
+
+function areEnough(outcomes: readonly Outcome[]): boolean {
+  const acks = countOf('acked', outcomes);
+  if (acks === 0 || countOf('unusual', outcomes) > 0) return false;
+  return ackLevelOf(acks, acks + countOf('missed', outcomes)) === 'enough';
+}
+
+function countOf(type: Outcome['type'], outcomes: readonly Outcome[]): number {
+  return outcomes.filter((outcome) => outcome.type === type).length;
 }
 
 function otherHoldersIn(outcomes: readonly Outcome[], known: readonly EncodedContact[]): EncodedContact[] {

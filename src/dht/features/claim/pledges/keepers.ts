@@ -6,7 +6,7 @@ import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Token } from '../../../../base/wire/messages.js';
 import type { NodeDeps } from '../../../entities/deps.js';
 import type { Liveness } from '../../../kademlia/liveness/liveness.js';
-import { closestAndSilentNodes } from '../../../kademlia/quorum/counted-nodes.js';
+import { closestAndSilentNodes } from '../../../kademlia/majority/counted-nodes.js';
 import type { GroupSize } from '../group-size.js';
 import { Keeper, type KeeperDeps } from './keeper.js';
 

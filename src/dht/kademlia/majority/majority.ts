@@ -33,7 +33,7 @@ import { type Liveness, stillCountsAfter } from '../liveness/liveness.js';
 import type { Routing } from '../routing/routing.js';
 import { closestAndSilentNodes } from './counted-nodes.js';
 
-export interface QuorumDeps {
+export interface MajorityDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'runtime'>;
   readonly alarms: Alarms;
   readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
@@ -73,13 +73,13 @@ export const RECENT_RESPONSE_MS = limits.requestFloorMs;
  */
 const TIMEOUTS_PER_PING = 3;
 
-export class Quorum {
-  readonly #deps: QuorumDeps;
+export class Majority {
+  readonly #deps: MajorityDeps;
   // The PINGs in flight. At most one for each node that is in the routing table or unresponsive.
   readonly #pingsInFlight = new LazyMap<ContactId, Promise<void>>();
   readonly #silenceChecks = new LatestMap<ContactId, SilenceCheck>(limits.silentHosts);
 
-  constructor(deps: QuorumDeps) {
+  constructor(deps: MajorityDeps) {
     this.#deps = deps;
   }
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../../src/base/errors.js';
 import { Liveness } from '../../../../src/dht/kademlia/liveness/liveness.js';
-import { RollCall } from '../../../../src/dht/kademlia/quorum/roll-call.js';
+import { RollCall } from '../../../../src/dht/kademlia/majority/roll-call.js';
 import { times } from '../../../../src/dht/times.js';
 import { contactAtDistance } from '../../../support/contacts.js';
 import { keyOfName } from '../../../support/ids.js';

@@ -44,15 +44,15 @@ import {
 } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
-import type { Quorum } from '../../kademlia/quorum/quorum.js';
+import type { Majority } from '../../kademlia/majority/majority.js';
 import { times } from '../../times.js';
 import type { GroupSize } from './group-size.js';
 import type { Marks } from './marks.js';
 import { witnessCountOf } from './witnesses.js';
 
-export type SilentHostsDeps = HostChecksDeps &
+export type ProbedHostsDeps = HostChecksDeps &
   Pick<NodeDeps, 'options' | 'routing'> & {
-    readonly quorum: Pick<Quorum, 'reachesMajority' | 'pingTimeoutMs'>;
+    readonly majority: Pick<Majority, 'reachesMajority' | 'pingTimeoutMs'>;
     readonly hostChecks: Pick<HostChecks, 'ask'>;
     readonly groupSize: Pick<GroupSize, 'reachesQuorum'>;
     readonly roundTrip: { readonly pauseMs: number };
@@ -118,13 +118,13 @@ const WAKE_BATCHES = 8;
 const SPREAD_OF_LEASE = 0.1;
 const MAX_SPREAD_MS = 1_000;
 
-export class SilentHosts {
-  readonly #deps: SilentHostsDeps;
+export class ProbedHosts {
+  readonly #deps: ProbedHostsDeps;
   // Holds only the hosts that a claim is waiting for, or has needed within the last LINGER_MS.
   readonly #hosts = new LazyMap<string, SilentHost>();
   readonly #marks: Pick<Marks, 'isPledged'>;
 
-  constructor(deps: SilentHostsDeps, marks: Pick<Marks, 'isPledged'>) {
+  constructor(deps: ProbedHostsDeps, marks: Pick<Marks, 'isPledged'>) {
     this.#marks = marks;
     this.#deps = deps;
   }
@@ -293,13 +293,16 @@ export class SilentHosts {
    * which a response makes false.
    */
   async #runFinalCheck(host: SilentHost, copy: HostCopy): Promise<boolean> {
-    const { quorum, alarms, liveness } = this.#deps;
+    const { majority, alarms, liveness } = this.#deps;
     if (!(await this.#reachesMajority(copy))) return false;
     const hostAsVoter = liveness.recentlySilentNodes().filter(({ id }) => id === copy.host);
     // This call only saves time. If the host is also a voter, the coming ballot must confirm that it is
     // unresponsive, and can then reuse the check that starts here.
     void this.#reachesMajority(copy, hostAsVoter);
-    await Promise.race([this.#probe(host, copy, { overNewDial: true }), alarms.sleep(quorum.pingTimeoutMs)]);
+    await Promise.race([
+      this.#probe(host, copy, { overNewDial: true }),
+      alarms.sleep(majority.pingTimeoutMs),
+    ]);
     return this.#reachesMajority(copy);
   }
 
@@ -376,8 +379,8 @@ export class SilentHosts {
    * `quorum`, so many nodes must respond, too.
    */
   async #reachesMajority(copy: HostCopy, silentNodes: readonly EncodedContact[] = []): Promise<boolean> {
-    const { quorum, groupSize } = this.#deps;
-    const checks = [quorum.reachesMajority(copy.contact.key, [], silentNodes), groupSize.reachesQuorum()];
+    const { majority, groupSize } = this.#deps;
+    const checks = [majority.reachesMajority(copy.contact.key, [], silentNodes), groupSize.reachesQuorum()];
     return !(await Promise.all(checks)).includes(false);
   }
 
