@@ -84,7 +84,7 @@ describe('Ledger', () => {
   /** A new ledger. `apply` sends it a request of the model, and compares its response with the model's next state. */
   function startLedger(runtime: VirtualRuntime) {
     const deps = {
-      options: { runtime, heldBytes: limits.heldBytes },
+      options: { runtime, heldBytes: limits.heldBytes, maxLeaseMs: MAX_LEASE },
       reports: { raise: () => false },
       alarms: new Alarms(runtime),
     };

@@ -64,10 +64,10 @@ export class Finding extends LookupNetwork {
         isAlone: options.expected === 1 && options.start.length === 0,
         reachesMajority: async () => false,
       },
-      handoff: { receiver: { unconfirmedCopiesOf: () => [] }, awaitPendingCopies: () => undefined },
+      handoff: { receiver: { unconfirmedCopiesOf: () => [] } as never, awaitPendingCopies: () => undefined },
       outOfReach: { isDivided: false, hasNodes: async () => false },
       roundTrip: { isLocal: false, deadlineMs: 500 },
-      notices: { notifyLoser: (loser) => this.told.push(loser) },
+      notices: { notifyLoser: async (loser) => void this.told.push(loser) },
       reports: { refused: (_from, refusal) => this.refusals.push(refusal) },
     });
   }

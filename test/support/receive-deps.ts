@@ -44,10 +44,10 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
   const { hosted = nothing, answerAbout = () => ({}), passOn = nothing, findFor = unexpected } = given;
   const { throttle = nothing, refused = nothing, count = nothing, fault = unexpected } = given;
   return {
-    options: { k, replicas: k, runtime: { now: () => 0 } },
+    options: { k, replicas: k, runtime: { now: () => 0 } as never },
     self: { contact: own },
     alarms: { after: unexpected },
-    arbitration: { largeSets: { abridge: (merge) => merge }, hasNoRoomFor: no },
+    arbitration: { largeSets: { abridge: (merge: unknown) => merge } as never, hasNoRoomFor: no },
     holder: {
       handleAnnounce,
       handleWithdrawal,
@@ -65,16 +65,16 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     merger: { onFindNode: nothing },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
-    contacts: { held: { hostCountOf: () => 1, isDeclined } },
-    registrar: { confirmsDigest: no, winners: { contactForPing: hosted }, answerAbout },
+    contacts: { held: { hostCountOf: () => 1, isDeclined } as never },
+    registrar: { confirmsDigest: no, winners: { contactForPing: hosted } as never, answerAbout },
     relayService: {
-      hosts: { sessionOf: nothing, ping: passOn },
-      finds: { run: findFor },
+      hosts: { sessionOf: nothing, ping: passOn } as never,
+      finds: { run: findFor } as never,
       hostsOffering: () => [],
     },
     pingListeners: new Map(),
     indirectProbes: { probe: nothing },
-    claims: { ownerships: { onPinged: nothing } },
+    claims: { ownerships: { onPinged: nothing } as never },
     takeoverVotes: { onNodeJoining: nothing, onResuming: nothing },
     reservations: { vote: unexpected },
     watchers: { add: unexpected, poll: unexpected },
@@ -83,9 +83,9 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
       fetchAhead: unexpected,
       awaitPendingCopies: nothing,
       settledNodesNear: unexpected,
-      reconciler: { onNodeJoined: unexpected },
-      shareSender: { handleRequest: unexpected },
-      receiver: { enqueue: unexpected },
+      reconciler: { onNodeJoined: unexpected } as never,
+      shareSender: { handleRequest: unexpected } as never,
+      receiver: { enqueue: unexpected } as never,
     },
     answerPing(request, session) {
       return answerPing(request, session, this);

@@ -9,7 +9,7 @@ import type { LookupRunnerDeps } from '../../src/dht/kademlia/lookup/lookup-runn
 export interface LookupStubs
   extends Pick<LookupRunnerDeps, 'alarms' | 'findNode'>,
     Partial<Pick<LookupRunnerDeps, 'findThrough' | 'bridges' | 'bootstrap'>> {
-  readonly options: Omit<LookupRunnerDeps['options'], 'transports'>;
+  readonly options: Omit<LookupRunnerDeps['options'], 'transports' | 'replicas'>;
   readonly start: LookupRunnerDeps['peers']['startNodes'];
   /** Whether the node is another one that may be asked. Default true. */
   readonly isEligible?: LookupRunnerDeps['routing']['isQuarantined'];
@@ -22,16 +22,20 @@ export interface LookupStubs
 export function stubLookupDeps(node: LookupStubs): LookupRunnerDeps {
   const { options, start, isEligible, lateMs = 100, networkSize = Number.POSITIVE_INFINITY } = node;
   return {
-    options: { ...options, transports: [{ name: 'memory' }] },
+    options: { replicas: options.k, ...options, transports: [{ name: 'memory' } as never] },
     alarms: node.alarms,
     self: {
-      contact: { id: '', key: new Uint8Array(32) as Key, addresses: [] },
+      contact: { id: '', key: new Uint8Array(32) as Key, addresses: [] } as never,
       transportNames: new Set(['memory']),
     },
-    bootstrap: node.bootstrap ?? { start: async () => {}, seedSummary: { count: 0, fault: undefined } },
+    bootstrap: node.bootstrap ?? {
+      start: async () => {},
+      seeksOthers: false,
+      seedSummary: { count: 0, fault: undefined },
+    },
     bridges: node.bridges ?? { contacts: [] },
     peers: { startNodes: start },
-    pool: { get: () => undefined, roundTripOf: () => ({ lateMs }) },
+    pool: { get: () => undefined, roundTripOf: () => ({ lateMs }) as never },
     roundTrip: { deadlineMs: 500, fewMs: () => lateMs },
     routing: {
       isQuarantined: (id, contact) => isEligible?.(id, contact) === false,
@@ -62,11 +66,11 @@ export function stubContactsDeps(holder: ContactsStubs): ContactsDeps {
   const { own, now, arbitration, admission, onConflict, onEquivocation } = holder;
   const heard = { conflict: onConflict, equivocation: onEquivocation };
   return {
-    options: { runtime: { now, randomBytes: (length) => new Uint8Array(length) } },
+    options: { runtime: { now, randomBytes: (length: number) => new Uint8Array(length) } } as never,
     self: { contact: own },
     arbitration,
     admission,
-    reports: { emitAndCount: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
+    reports: { emitAndCount: (name, event) => heard[name as keyof typeof heard]?.(event as never) },
     events: {
       onOutranked: holder.tell ?? (() => {}),
       onChallenged: holder.onClaimRefused ?? (() => {}),

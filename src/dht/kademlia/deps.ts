@@ -1,4 +1,4 @@
-// What the classes of this floor may use. `Engine` creates these parts, and each class picks those that it needs.
+// What the classes of this floor may use. `Kademlia` creates these parts, and each class picks those that it needs.
 
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';

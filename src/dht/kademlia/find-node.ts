@@ -6,6 +6,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { FindNode, Nodes } from '../../base/wire/messages.js';
 import { reachOf } from '../../base/wire/reach.js';
 import type { Session } from '../../net/session/session.js';
+import type { ResolvedOptions } from '../options.js';
 import type { Joiners } from './join/joiners.js';
 import type { Merger } from './join/merger.js';
 import type { Peers } from './join/peers.js';
@@ -13,7 +14,7 @@ import type { PortChecks } from './join/port-checks.js';
 import type { Routing } from './routing/routing.js';
 
 export interface ClosestNodesDeps {
-  readonly options: { readonly k: number; readonly replicas: number };
+  readonly options: Pick<ResolvedOptions, 'k' | 'replicas'>;
   readonly routing: Pick<Routing, 'closest' | 'isAmongClosest' | 'isTooFarToHold'>;
   readonly joiners: Pick<Joiners, 'latestProcessOf'>;
 }

@@ -4,9 +4,10 @@
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { FindNode, Nodes } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
+import type { Registrar } from '../entities/registrar/registrar.js';
 
 export interface ClientOnlyDeps {
-  readonly registrar: { replaceClosingRelay(closing: EncodedContact): Promise<unknown> | undefined };
+  readonly registrar: Pick<Registrar, 'replaceClosingRelay'>;
 }
 
 export function answerAsClient(

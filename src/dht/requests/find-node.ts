@@ -8,7 +8,7 @@ import { type FindNode, isAnnouncing, type Nodes } from '../../base/wire/message
 import { reachOf } from '../../base/wire/reach.js';
 import { shortenNodes } from '../../base/wire/same-values.js';
 import type { Session } from '../../net/session/session.js';
-import type { HeldContacts } from '../entities/contacts/held-contacts.js';
+import type { Contacts } from '../entities/contacts/contacts.js';
 import { type AbridgeDeps, abridgeSets } from '../entities/holder/abridge-sets.js';
 import { onFind, onHandoff, onOther, onShare, onWithdrawAll } from '../entities/holder/handlers.js';
 import type { Handoff } from '../entities/holder/handoff.js';
@@ -34,11 +34,9 @@ export type FindNodeDeps = ClosestNodesDeps &
     readonly routing: Pick<Routing, 'hasNodeOutside'>;
     readonly merger: Pick<Merger, 'onFindNode'>;
     readonly portChecks: Pick<PortChecks, 'isUnreached'>;
-    readonly contacts: { readonly held: Pick<HeldContacts, 'isDeclined' | 'hostCountOf'> };
+    readonly contacts: Pick<Contacts, 'held'>;
     readonly holder: Pick<Holder, 'isTakenOver' | 'hasDialBackFailed' | 'isDialingBack'>;
-    readonly handoff: Pick<Handoff, 'settledNodesNear'> & {
-      readonly reconciler: Pick<Handoff['reconciler'], 'onNodeJoined'>;
-    };
+    readonly handoff: Pick<Handoff, 'settledNodesNear' | 'reconciler'>;
     readonly reservations: Pick<Reservations, 'vote'>;
     readonly takeoverVotes: Pick<TakeoverVotes, 'onNodeJoining'>;
   };

@@ -20,6 +20,7 @@ import type { RateLimiter } from '../session/rate-limiter.js';
 import type { Session } from '../session/session.js';
 import { LargeReplies } from './large-replies.js';
 
+/** The classes of the node are in a higher layer, so their members are restated here. */
 export interface ReceiveDeps {
   answerPing(request: Ping, session: Session): Pong | Refusal | Promise<Pong>;
   answerFindNode(request: FindNode, session: Session): Nodes | Refusal | Promise<Nodes | Refusal>;

@@ -25,6 +25,7 @@ export interface DialRules {
   readonly ports: ReadonlySet<number>;
 }
 
+/** The classes of the node are in a higher layer, so their members are restated here. */
 export interface DialPolicyDeps {
   readonly options: {
     readonly dial: DialRules;

@@ -14,6 +14,7 @@ import type { Session } from './session.js';
 import { type Allowance, TokenBuckets } from './token-buckets.js';
 
 export interface RateLimiterDeps {
+  /** The type of the node's options is in a higher layer. */
   readonly options: { readonly runtime: Pick<Runtime, 'now' | 'randomBytes'> };
   readonly alarms: Alarms;
   readonly dialPolicy: Pick<DialPolicy, 'isStranger'>;

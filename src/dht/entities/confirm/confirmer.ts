@@ -2,10 +2,11 @@
 // this before it responds. A find does it for local copies, and for responses that the holder did not
 // confirm.
 
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import { limits } from '../../../base/limits.js';
 import { RateLimit } from '../../../base/runtime/rate-limit.js';
 import type { Freshness } from '../../../base/wire/messages.js';
+import type { ResolvedOptions } from '../../options.js';
+import type { Contacts } from '../contacts/contacts.js';
 import {
   type Confirmation,
   type Copy,
@@ -14,12 +15,11 @@ import {
   isHostCopy,
   isUsableUnasked,
 } from '../contacts/copy.js';
-import type { Values } from '../contacts/values.js';
 import type { HostChecks } from './host-checks.js';
 
 export interface ConfirmerDeps {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
-  readonly contacts: { readonly values: Values };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
+  readonly contacts: Pick<Contacts, 'values'>;
   readonly hostChecks: Pick<HostChecks, 'askWithin'>;
 }
 

@@ -1,7 +1,6 @@
 // Asks hosts whether they still have their registrations. Each host is asked about one batch of copies at a
 // time. Responses update the stores, even if they arrive too late for the caller.
 
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import { DisgoverError } from '../../../base/errors.js';
 import { evidenceOf, provesExit } from '../../../base/evidence.js';
 import { limits } from '../../../base/limits.js';
@@ -15,6 +14,8 @@ import { keyOfContent } from '../../../base/wire/digests.js';
 import { batchesOf } from '../../../base/wire/frames.js';
 import { DIGEST_HASH_BYTES } from '../../../base/wire/layout.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import type { ResolvedOptions } from '../../options.js';
+import type { Reports } from '../../reports.js';
 import { times } from '../../times.js';
 import {
   type Confirmation,
@@ -27,9 +28,9 @@ import {
 import { askAbout, askByDigests, type QuestionDeps, SILENT } from './questions.js';
 
 export interface HostChecksDeps extends QuestionDeps {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly alarms: Alarms;
-  readonly reports: { fault(error: unknown): void };
+  readonly reports: Pick<Reports, 'fault'>;
 }
 
 interface Check extends Resolvers<Confirmation> {

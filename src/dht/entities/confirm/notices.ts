@@ -8,15 +8,16 @@
 import { limits } from '../../../base/limits.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import type { ResolvedOptions } from '../../options.js';
 import { times } from '../../times.js';
+import type { Contacts } from '../contacts/contacts.js';
 import { type Confirmation, type HostCopy, hostKeyOf, mayAnswerLater } from '../contacts/copy.js';
-import type { Replicas } from '../contacts/replicas.js';
 import type { HostChecks } from './host-checks.js';
 
 export interface NoticesDeps {
   readonly alarms: Alarms;
-  readonly options: { readonly runtime: { now(): number } };
-  readonly contacts: { readonly replicas: Pick<Replicas, 'removeDenied'> };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
+  readonly contacts: Pick<Contacts, 'replicas'>;
   readonly hostChecks: Pick<HostChecks, 'ask'>;
 }
 

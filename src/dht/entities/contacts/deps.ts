@@ -1,13 +1,14 @@
 // What `Contacts` needs from the rest of the node, and the stores that its parts share.
 
-import type { Staleness } from '../../../base/contracts/extension.js';
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
-import type { Key } from '../../../base/id/key.js';
-import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Alarms } from '../../../base/runtime/alarms.js';
+import type { Extensions } from '../../../net/extensions.js';
 import type { Admission } from '../../arbitration/admission.js';
 import type { Arbitration } from '../../arbitration/arbitrate.js';
-import type { Conflict, Equivocation } from '../../arbitration/conflict.js';
+import type { Routing } from '../../kademlia/routing/routing.js';
+import type { ResolvedOptions } from '../../options.js';
+import type { OwnNode } from '../../own-node.js';
+import type { Reports } from '../../reports.js';
 import type { ContactCache } from './contact-cache.js';
 import type { HostCopy } from './copy.js';
 import type { DeadHosts } from './dead-hosts.js';
@@ -33,30 +34,20 @@ export interface ContactEvents {
 }
 
 export interface ContactsDeps {
-  readonly options: {
-    readonly runtime: Pick<Runtime, 'now' | 'wallClock' | 'randomBytes'>;
-    readonly heldBytes?: number;
-  };
-  readonly self: { readonly contact: EncodedContact };
+  readonly options: Pick<ResolvedOptions, 'runtime' | 'heldBytes'>;
+  readonly self: Pick<OwnNode, 'contact'>;
   readonly arbitration: Arbitration;
   /** Screens each remote contact before the arbiter sees it. Default: all are admitted. */
   readonly admission?: Admission | undefined;
   /** The extensions that know contacts, such as the cluster list. */
-  readonly extensions?: {
-    readonly isEmpty: boolean;
-    find(id: ContactId): EncodedContact | undefined;
-    latest(id: ContactId): EncodedContact | undefined;
-    stalenessOf(copy: EncodedContact): Staleness | undefined;
-    reservedForAbsentHost(id: ContactId): EncodedContact | undefined;
-    hasListOf(node: ContactId): boolean;
-  };
-  readonly reports: {
-    emitAndCount(name: 'conflict', conflict: Conflict): void;
-    emitAndCount(name: 'equivocation', equivocation: Equivocation): void;
-  };
+  readonly extensions?: Pick<
+    Extensions,
+    'isEmpty' | 'find' | 'latest' | 'stalenessOf' | 'reservedForAbsentHost' | 'hasListOf'
+  >;
+  readonly reports: Pick<Reports, 'emitAndCount'>;
   readonly events: ContactEvents;
-  readonly alarms?: { readonly isCatchingUp: boolean };
-  readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
+  readonly alarms?: Pick<Alarms, 'isCatchingUp'>;
+  readonly routing?: Pick<Routing, 'isAmongClosest'>;
 }
 
 export interface ContactStores {

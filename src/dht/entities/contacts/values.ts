@@ -2,6 +2,7 @@
 // arbiter in one order, so they agree even if the arbiter lets the candidate win a tie.
 
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Admission } from '../../arbitration/admission.js';
 import type { Arbitration } from '../../arbitration/arbitrate.js';
 import { type Copy, isHostCopy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
 
@@ -17,7 +18,7 @@ export interface ValuesDeps {
     | 'includes'
     | 'areTooLargeToMerge'
   >;
-  readonly admission?: { isSigned(id: string): boolean } | undefined;
+  readonly admission?: Pick<Admission, 'isSigned'> | undefined;
 }
 
 /** A memoized result of the arbiter, with the bytes of its inputs. */

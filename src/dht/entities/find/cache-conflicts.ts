@@ -6,15 +6,15 @@
 //
 // Invariant: a cached contact beats a search's result only if its host has confirmed it after that search.
 
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import type { SessionPool } from '../../../net/session/session-pool.js';
+import type { ResolvedOptions } from '../../options.js';
 import { askAbout, type QuestionDeps, SILENT } from '../confirm/questions.js';
 import type { Contacts } from '../contacts/contacts.js';
 import { type Copy, type HostCopy, isConfirmedSince, isSameHost } from '../contacts/copy.js';
 
 export interface CacheConflictsDeps extends QuestionDeps {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly alarms: Alarms;
   readonly contacts: Contacts;
   readonly pool: Pick<SessionPool, 'roundTripOf'>;

@@ -51,6 +51,7 @@ import { type Abortable, abortable, withTimeout } from '../../../base/runtime/ab
 import { Semaphore } from '../../../base/runtime/semaphore.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Admission } from '../../arbitration/admission.js';
 import type { Quarantine } from '../../kademlia/liveness/quarantine.js';
 import { isIncompleteLookup, type RunOptions } from '../../kademlia/lookup/lookup-runner.js';
 import { ONLY_IF_NOT_FOUND } from '../../kademlia/lookup/on-behalf.js';
@@ -71,7 +72,7 @@ import { isInDoubt, type SearchContext, verdictOf } from './verdict.js';
 export type FoundCopy = Copy & { readonly isIncomplete?: true };
 
 export interface FinderDeps extends SearchDeps {
-  readonly admission?: { appliesTo(id: ContactId): boolean } | undefined;
+  readonly admission?: Pick<Admission, 'appliesTo'> | undefined;
   /** Contacts that the application has reported as unreachable. */
   readonly unreachable: Quarantine;
   readonly cacheConflicts: Pick<CacheConflicts, 'isOlderThanKnown' | 'rivalOf' | 'resolve'>;

@@ -4,12 +4,10 @@
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Exact, FindNode } from '../../../base/wire/messages.js';
 import { placeIn } from '../../../base/wire/same-values.js';
+import type { Arbitration } from '../../arbitration/arbitrate.js';
 
 export interface AbridgeDeps {
-  readonly arbitration: {
-    readonly largeSets: { abridge(merge: EncodedContact): EncodedContact };
-    hasNoRoomFor(merged: EncodedContact, part: EncodedContact): boolean;
-  };
+  readonly arbitration: Pick<Arbitration, 'largeSets' | 'hasNoRoomFor'>;
 }
 
 interface Contents {

@@ -1,7 +1,6 @@
 // Verifies the addresses that a peer stated in its handshake, by connecting to them (a dial-back). An address at
 // which the peer has answered within the last hour needs no dial-back.
 
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { TransportInfo } from '../../../base/contracts/transport.js';
 import { DisgoverError } from '../../../base/errors.js';
 import { evidenceOf } from '../../../base/evidence.js';
@@ -10,13 +9,15 @@ import { addressesOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import type { Session } from '../../../net/session/session.js';
+import type { Peers } from '../../kademlia/join/peers.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
+import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
 
 export interface AddressVerifierDeps {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly alarms: Alarms;
-  readonly peers: { pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> };
+  readonly peers: Pick<Peers, 'pingAt'>;
   readonly self: Pick<OwnNode, 'hasTransport'>;
   readonly routing: Pick<Routing, 'hasAnsweredAt' | 'checkAddress'>;
 }

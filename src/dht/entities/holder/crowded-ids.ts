@@ -7,15 +7,15 @@
 //
 // Invariant: a copy is dropped here only for a new host's, only if its own host is down, and never if it is the winner.
 
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import { limits } from '../../../base/limits.js';
+import type { ResolvedOptions } from '../../options.js';
 import { times } from '../../times.js';
 import type { HostChecks } from '../confirm/host-checks.js';
 import type { Contacts } from '../contacts/contacts.js';
 import { type HostCopy, isHostCopy, isSameHost } from '../contacts/copy.js';
 
 export interface CrowdedIdsDeps {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly contacts: Contacts;
   readonly hostChecks: Pick<HostChecks, 'ask' | 'isDown'>;
 }

@@ -4,17 +4,15 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { FindNode, Share } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
+import type { ResolvedOptions } from '../../options.js';
 import type { Handoff } from './handoff.js';
 import type { Holder } from './holder.js';
 import { type Handler, idOfTarget, type Later, type Outcome, RELEASED, then, type Value } from './outcome.js';
 
 export interface HolderHandlerDeps {
-  readonly options: { readonly runtime: { now(): number } };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly holder: Pick<Holder, 'contactToServe' | 'withdrawAll'>;
-  readonly handoff: Pick<Handoff, 'whyUnsure' | 'awaitPendingCopies'> & {
-    readonly shareSender: Pick<Handoff['shareSender'], 'handleRequest'>;
-    readonly receiver: Pick<Handoff['receiver'], 'enqueue'>;
-  };
+  readonly handoff: Pick<Handoff, 'whyUnsure' | 'awaitPendingCopies' | 'shareSender' | 'receiver'>;
 }
 
 /** @param subscribe For a watch. It gets the value before the host has confirmed it, so that no change is missed. */

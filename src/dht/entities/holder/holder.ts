@@ -10,6 +10,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Exact, FindNode, Freshness, Unsure } from '../../../base/wire/messages.js';
 import { reachOf } from '../../../base/wire/reach.js';
 import type { Session } from '../../../net/session/session.js';
+import type { Arbitration } from '../../arbitration/arbitrate.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { Reports } from '../../reports.js';
 import type { Confirmer } from '../confirm/confirmer.js';
@@ -28,23 +29,19 @@ import { hostOf, mayReplace, refusalOfAnnounce, type Sender } from '../contacts/
 import type { RelayHooks, VoterHooks } from '../hooks.js';
 import { AddressVerifier, type AddressVerifierDeps } from './address-verifier.js';
 import { CROWDED_HOSTS, CrowdedIds } from './crowded-ids.js';
-import type { HandoffReceiver } from './handoff-receiver.js';
+import type { Handoff } from './handoff.js';
 import type { Taken } from './take-announced.js';
 
 export interface HolderDeps extends AddressVerifierDeps {
   readonly tickBudget: TickBudget;
   readonly admission?: unknown;
-  readonly arbitration: { isLeasedSet(contact: EncodedContact): boolean };
+  readonly arbitration: Pick<Arbitration, 'isLeasedSet'>;
   readonly contacts: Contacts;
   readonly routing: AddressVerifierDeps['routing'] & Pick<Routing, 'isTooFarToHold'>;
   readonly confirmer: Confirmer;
   readonly hostChecks: Pick<HostChecks, 'forgetFailure' | 'ask' | 'isDown'>;
   readonly relayHooks: Pick<RelayHooks, 'handleAnnounce' | 'handleWithdrawal'>;
-  readonly handoff: {
-    readonly receiver: Pick<HandoffReceiver, 'drop' | 'copiesStillAwaited' | 'unconfirmedCopiesOf'>;
-    onCopyArrived(id: ContactId): void;
-    onPartEnded(id: ContactId): void;
-  };
+  readonly handoff: Pick<Handoff, 'receiver' | 'onCopyArrived' | 'onPartEnded'>;
   readonly voterHooks: VoterHooks;
   readonly reports: Pick<Reports, 'refused'>;
 }

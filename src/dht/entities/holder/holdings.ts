@@ -2,7 +2,6 @@
 // nodes should hold them.
 
 import type { LargeSetRules } from '../../../base/contracts/arbiter.js';
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import { Refusal } from '../../../base/errors.js';
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -12,6 +11,7 @@ import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { isSameJson } from '../../../base/wire/json.js';
 import type { HandedOver } from '../../../base/wire/messages.js';
 import { isDialableWith, type Reach } from '../../../base/wire/reach.js';
+import type { ResolvedOptions } from '../../options.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Copy } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
@@ -20,7 +20,7 @@ import { handedOverOf } from './handoff-frames.js';
 import type { HandoffReceiver } from './handoff-receiver.js';
 
 export interface HoldingsDeps {
-  readonly options: { readonly runtime: Runtime };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly contacts: Contacts;
   readonly arbitration: Pick<NodeDeps['arbitration'], 'largeSets'>;
 }

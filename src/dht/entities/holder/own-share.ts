@@ -12,11 +12,12 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../base/wire/frames.js';
 import type { HandedOver } from '../../../base/wire/messages.js';
 import type { NodeDeps } from '../deps.js';
+import type { Registrar } from '../registrar/registrar.js';
 import { type Route, sendCopies } from './handoff-frames.js';
 import type { Holdings } from './holdings.js';
 
 export interface OwnShareDeps extends Pick<NodeDeps, 'alarms' | 'contacts' | 'admission'> {
-  readonly registrar: { readonly triggers: { onChallenged(id: ContactId): void } };
+  readonly registrar: Pick<Registrar, 'triggers'>;
 }
 
 /** Resolves when the newcomer has all our registrations. @throws as `sendCopies`. */

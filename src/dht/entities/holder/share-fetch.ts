@@ -12,6 +12,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { takeIdsThatFit } from '../../../base/wire/frames.js';
 import { ANY_COPY, type Nodes, type Share } from '../../../base/wire/messages.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { QueryStep } from '../../kademlia/lookup/run-lookup.js';
 import { times } from '../../times.js';
 import type { NodeDeps } from '../deps.js';
@@ -19,7 +20,7 @@ import type { NodeDeps } from '../deps.js';
 export type ShareFetchDeps = Pick<
   NodeDeps,
   'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner' | 'findNode'
-> & { readonly roundTrip: { readonly pauseMs: number } };
+> & { readonly roundTrip: Pick<RoundTrip, 'pauseMs'> };
 
 /** Limits the wait for a peer that never finishes sending. At the usual second per poll, this is five minutes. */
 const MAX_POLLS = 300;

@@ -24,12 +24,13 @@ import { limits } from '../../../base/limits.js';
 import { backoffMs } from '../../../base/runtime/backoff.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { JoinState } from '../../join-report.js';
+import type { Bootstrap } from '../../kademlia/join/bootstrap.js';
+import type { SelfLookup } from '../../kademlia/join/self-lookup.js';
 import { ShareFetch, type ShareFetchDeps } from './share-fetch.js';
 
 export interface ShareDeps extends ShareFetchDeps {
-  readonly selfLookup: { request(): Promise<void> };
-  readonly bootstrap: { readonly state: JoinState; askUnheardSeeds(): Promise<void> };
+  readonly selfLookup: Pick<SelfLookup, 'request'>;
+  readonly bootstrap: Pick<Bootstrap, 'state' | 'askUnheardSeeds'>;
 }
 
 const MAX_SEEDS = 4;

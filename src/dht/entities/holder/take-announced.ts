@@ -3,22 +3,19 @@
 
 import { Refusal } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
+import type { TickBudget } from '../../../base/runtime/tick-budget.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { FindNode } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
-
-/** `undefined` if the work may go on now, or else a promise to wait for. */
-type Turn = Promise<void> | undefined;
+import type { Joiners } from '../../kademlia/join/joiners.js';
+import type { Peers } from '../../kademlia/join/peers.js';
+import type { Holder } from './holder.js';
 
 export interface TakeDeps {
-  readonly holder: {
-    awaitDialBack(request: FindNode, session: Session): Turn;
-    handleAnnounce(contact: EncodedContact, session: Session, request: FindNode): Taken;
-    handleWithdrawal(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined;
-  };
-  readonly peers: { onFindNode(session: Session): void };
-  readonly joiners: { delayReply(request: FindNode, session: Session): Turn };
-  readonly tickBudget: { next(): Turn };
+  readonly holder: Pick<Holder, 'awaitDialBack' | 'handleAnnounce' | 'handleWithdrawal'>;
+  readonly peers: Pick<Peers, 'onFindNode'>;
+  readonly joiners: Pick<Joiners, 'delayReply'>;
+  readonly tickBudget: Pick<TickBudget, 'next'>;
 }
 
 /** The other contacts of the announced ids, or the refusal of the request. */

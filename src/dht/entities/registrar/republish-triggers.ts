@@ -15,18 +15,20 @@ import type { Alarms } from '../../../base/runtime/alarms.js';
 import type { ElapsedClock } from '../../../base/runtime/elapsed-clock.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { OUTAGE_NODES, type Outage } from '../../kademlia/liveness/liveness.js';
+import type { Routing } from '../../kademlia/routing/routing.js';
 import { times } from '../../times.js';
+import type { LocalRegistrations } from '../contacts/local-registrations.js';
+import type { ShareSender } from '../holder/share-sender.js';
 import type { Announcer } from './announcer.js';
-import type { OwnShares } from './deps.js';
 import type { RelayedEntities } from './relayed-entities.js';
 
 interface RepublishTriggersDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   readonly elapsed: ElapsedClock;
-  readonly ownShares?: OwnShares | undefined;
-  readonly routing: { readonly size: number };
-  readonly registrations: { readonly size: number };
+  readonly ownShares?: Pick<ShareSender, 'isSmallGroup' | 'sendsOwnShareTo'> | undefined;
+  readonly routing: Pick<Routing, 'size'>;
+  readonly registrations: Pick<LocalRegistrations, 'size'>;
   readonly announcer: Pick<Announcer, 'announce' | 'republish' | 'republishThrottled' | 'republishAll'>;
   readonly relayed: Pick<RelayedEntities, 'ids' | 'isOutdated'>;
 }

@@ -8,13 +8,14 @@ import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Displacement } from '../../arbitration/conflict.js';
+import type { ResolvedOptions } from '../../options.js';
 import { type Copy, type HostCopy, isConfirmedSince } from '../contacts/copy.js';
 import type { FoundCopy } from '../find/find.js';
 import { reads } from '../find/reads.js';
 import type { RegistrarDeps } from './deps.js';
 
 export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'finder'> {
-  readonly options: { readonly runtime: { now(): number } };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   /** Whether a `register` is running for the id. That call may still win, and checks the winner when it ends. */
   readonly isRegistering: (id: ContactId) => boolean;
   readonly onDisplaced: (displacement: Displacement) => void;

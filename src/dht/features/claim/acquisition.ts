@@ -14,17 +14,20 @@ import { DisgoverError, type FaultCode } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { Receipt } from '../../entities/registrar/publish/acks.js';
+import type { Registrar } from '../../entities/registrar/registrar.js';
 import type { Majority } from '../../kademlia/majority/majority.js';
 import { times } from '../../times.js';
+import type { GroupTerms } from './pledges/terms.js';
 import { type DeadOwner, isTransient } from './rounds.js';
 
 export interface AcquisitionDeps extends Pick<NodeDeps, 'options' | 'alarms'> {
   readonly majority: Pick<Majority, 'isAlone' | 'reachesMajority'>;
-  readonly groupTerms?: { readonly doAllPledge: boolean } | undefined;
-  readonly roundTrip: { readonly deadlineMs: number };
-  readonly registrar: { readonly triggers: { onDeferred(id: ContactId): void } };
+  readonly groupTerms?: Pick<GroupTerms, 'doAllPledge'> | undefined;
+  readonly roundTrip: Pick<RoundTrip, 'deadlineMs'>;
+  readonly registrar: Pick<Registrar, 'triggers'>;
 }
 
 /** The result of a ballot in which the holders have reserved the id for this node. */

@@ -17,9 +17,10 @@ import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarm } from '../../../base/runtime/alarms.js';
 import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Unsure } from '../../../base/wire/messages.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import { isLegacyNewcomer } from '../../entities/confirm/released.js';
 import type { NodeDeps } from '../../entities/deps.js';
+import type { Handoff } from '../../entities/holder/handoff.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import { findClosestNodes } from '../../kademlia/lookup/converge.js';
 import { likelyHolders } from '../../kademlia/lookup/holders.js';
@@ -30,8 +31,8 @@ import { type Answer, isVote, type VoteRequests } from './vote-requests.js';
 
 export interface BallotDeps
   extends Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner'> {
-  readonly handoff: { readonly whyUnsure: Unsure | undefined } | undefined;
-  readonly roundTrip: { readonly deadlineMs: number };
+  readonly handoff: Pick<Handoff, 'whyUnsure'> | undefined;
+  readonly roundTrip: Pick<RoundTrip, 'deadlineMs'>;
   readonly liveness: Liveness;
 }
 

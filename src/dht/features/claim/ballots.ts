@@ -8,6 +8,7 @@ import type { BlockingCopies } from './blocking-copies.js';
 import type { GroupSize } from './group-size.js';
 import { MajorityBallot, type MajorityBallotDeps } from './majority-ballot.js';
 import { Pacer, type PacerDeps } from './pacer.js';
+import type { GroupTerms } from './pledges/terms.js';
 import type { Reservations } from './reservations.js';
 import type { DeadOwner } from './rounds.js';
 import { SharedLookups } from './shared-lookups.js';
@@ -19,7 +20,7 @@ export type BallotsDeps = MajorityBallotDeps &
   VoteRequestsDeps & {
     readonly majority: Pick<Majority, 'isAlone'>;
     readonly groupSize: Pick<GroupSize, 'isForming' | 'reachesQuorum'>;
-    readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
+    readonly groupTerms: Pick<GroupTerms, 'doAllPledge'> | undefined;
     readonly unevenPartitions: Pick<UnevenPartitions, 'mayHideOwner'>;
     readonly reservations: Pick<Reservations, 'vote'> | undefined;
     readonly blockingCopies: Pick<BlockingCopies, 'vote'>;

@@ -7,14 +7,13 @@ import type { Extensions } from '../../../net/extensions.js';
 import type { Session } from '../../../net/session/session.js';
 import { type Copy, isHostedAt } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
+import type { Handoff } from '../../entities/holder/handoff.js';
 import { ballotStampOf, NO_STAMP, OLDEST_STAMP } from './rounds.js';
 import type { TakeoverVotes } from './takeover-votes.js';
 
 export interface BlockingCopiesDeps extends Pick<NodeDeps, 'self' | 'contacts' | 'routing'> {
   readonly extensions: Pick<Extensions, 'reservedForAbsentHost'>;
-  readonly handoff:
-    | { readonly receiver: { unconfirmedCopiesOf(id: ContactId): readonly Copy[] } }
-    | undefined;
+  readonly handoff: Pick<Handoff, 'receiver'> | undefined;
   readonly takeoverVotes: Pick<TakeoverVotes, 'isProtected'> | undefined;
 }
 

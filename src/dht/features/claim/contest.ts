@@ -2,18 +2,19 @@
 // find if the id may already have a host (`owner-search.ts`). `rounds.ts` decides what follows the find.
 
 import { DisgoverError } from '../../../base/errors.js';
-import type { ContactId } from '../../../base/id/contact-id.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
-import type { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../../base/runtime/random.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import { type Confirmation, type HostCopy, isSeenAfter } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
-import type { JoinState } from '../../join-report.js';
+import type { Registrar } from '../../entities/registrar/registrar.js';
+import type { Bootstrap } from '../../kademlia/join/bootstrap.js';
 import { times } from '../../times.js';
 import type { Win } from './acquisition.js';
 import type { BallotOutcome } from './ballot.js';
 import type { Ballots } from './ballots.js';
+import type { Claims } from './claims.js';
 import { failedOwnerOf, knownOwnerOf } from './known-owner.js';
 import type { Marks } from './marks.js';
 import { OwnerSearch, type OwnerSearchDeps } from './owner-search.js';
@@ -40,17 +41,10 @@ export interface ContestDeps
   extends OwnerSearchDeps,
     PledgeWaitDeps,
     Pick<NodeDeps, 'options' | 'lookupRunner' | 'outOfReach' | 'reports' | 'routing' | 'self'> {
-  readonly bootstrap: { readonly state: JoinState; readonly seeksOthers: boolean };
-  readonly roundTrip: {
-    readonly deadlineMs: number;
-    readonly ms: number | undefined;
-    readonly pauseMs: number;
-    fewMs(count: number): number;
-  };
-  readonly registrar: { isClaimedByTwin(id: ContactId): Promise<boolean> };
-  readonly claims: {
-    readonly findsOfFailedHosts: LazyMap<ContactId, Promise<undefined>>;
-  };
+  readonly bootstrap: Pick<Bootstrap, 'state' | 'seeksOthers'>;
+  readonly roundTrip: Pick<RoundTrip, 'deadlineMs' | 'ms' | 'pauseMs' | 'fewMs'>;
+  readonly registrar: Pick<Registrar, 'isClaimedByTwin'>;
+  readonly claims: Pick<Claims, 'findsOfFailedHosts'>;
 }
 
 /** What the contests of a node have in common. */

@@ -25,15 +25,13 @@ import {
   isHostedAt,
 } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
-import type { HandoffReceiver } from '../../entities/holder/handoff-receiver.js';
+import type { Handoff } from '../../entities/holder/handoff.js';
 import { times } from '../../times.js';
 
 export interface FormerOwnersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin' | 'hasFailedWithin' | 'isAsking'>;
   readonly notices: Pick<Notices, 'tell'>;
-  readonly handoff?:
-    | { readonly receiver: Pick<HandoffReceiver, 'unconfirmedCopiesOf' | 'drop' | 'exitedOwners'> }
-    | undefined;
+  readonly handoff?: Pick<Handoff, 'receiver'> | undefined;
 }
 
 /** The time that a former owner gets to act on a notice. */

@@ -16,6 +16,8 @@ import { limits } from '../../../base/limits.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Peers } from '../../kademlia/join/peers.js';
+import type { SelfLookup } from '../../kademlia/join/self-lookup.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import { type Majority, RECENT_RESPONSE_MS } from '../../kademlia/majority/majority.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
@@ -32,8 +34,8 @@ export interface GroupSizeDeps extends CrowdingDeps {
   readonly reports: Pick<Reporter, 'raise'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes' | 'track' | 'hasDeparted'>;
   readonly majority: Pick<Majority, 'ping'>;
-  readonly peers: { offerConnectedPeers(): void };
-  readonly selfLookup: { runNow(): Promise<void> };
+  readonly peers: Pick<Peers, 'offerConnectedPeers'>;
+  readonly selfLookup: Pick<SelfLookup, 'runNow'>;
   readonly groupTerms:
     | Pick<GroupTerms, 'current' | 'doAllPledge' | 'hasPeerWithLargerQuorum' | 'onSeekingNodes'>
     | undefined;

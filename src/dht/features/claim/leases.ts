@@ -33,6 +33,7 @@ import { keyOfTerms, type LeaseTerms } from './lease-terms.js';
 import type { LossCause } from './losses.js';
 import type { Book } from './pledges/book.js';
 import type { Books } from './pledges/books.js';
+import type { GroupTerms } from './pledges/terms.js';
 import { Resumption, type ResumptionDeps, resumableUntil, type Suspension } from './resumption.js';
 import { Witnesses, type WitnessesDeps } from './witnesses.js';
 
@@ -41,7 +42,7 @@ export type LeasesDeps = ResumptionDeps &
     readonly reports: Reporter;
     readonly elapsed: ElapsedClock;
     readonly books?: Books | undefined;
-    readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
+    readonly groupTerms: Pick<GroupTerms, 'doAllPledge'> | undefined;
   };
 
 export interface LeasedClaims {

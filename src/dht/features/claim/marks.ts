@@ -7,9 +7,10 @@ import { HOST_KEY } from '../../../base/local-view.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { CLAIM_MARKS, type HostCopy } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
+import type { GroupTerms } from './pledges/terms.js';
 
 export interface MarksDeps extends Pick<NodeDeps, 'options' | 'self'> {
-  readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
+  readonly groupTerms: Pick<GroupTerms, 'doAllPledge'> | undefined;
 }
 
 const NONCE_BYTES = 9;

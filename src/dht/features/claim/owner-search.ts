@@ -7,6 +7,7 @@ import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Extensions } from '../../../net/extensions.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { Confirmer } from '../../entities/confirm/confirmer.js';
 import {
   asConfirmed,
@@ -21,13 +22,14 @@ import { type ReadOptions, reads } from '../../entities/find/reads.js';
 import type { Handoff } from '../../entities/holder/handoff.js';
 import type { Marks } from './marks.js';
 import type { Ownerships } from './ownerships.js';
+import type { GroupTerms } from './pledges/terms.js';
 import type { ProbedHosts } from './probed-hosts.js';
 import type { OwnerStatus } from './rounds.js';
 
 export interface OwnerSearchDeps
   extends Pick<NodeDeps, 'options' | 'alarms' | 'arbitration' | 'contacts' | 'finder' | 'routing'> {
-  readonly roundTrip: { readonly deadlineMs: number; readonly pauseMs: number };
-  readonly groupTerms: { readonly doAllPledge: boolean } | undefined;
+  readonly roundTrip: Pick<RoundTrip, 'deadlineMs' | 'pauseMs'>;
+  readonly groupTerms: Pick<GroupTerms, 'doAllPledge'> | undefined;
   readonly extensions: Pick<Extensions, 'find' | 'reservedForAbsentHost'>;
   readonly confirmer: Pick<Confirmer, 'confirmedValueOf'>;
   readonly handoff: Pick<Handoff, 'whyUnsure' | 'receiver'> | undefined;

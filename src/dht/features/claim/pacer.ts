@@ -4,14 +4,15 @@
 // keep a distance, which is the time of one claim in a calm network. When the round trips grow because nodes are busy, the
 // distance grows much faster. The groups then get large and cheap, and leave the nodes time to work off their backlog.
 
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import { sleep } from '../../../base/runtime/sleep.js';
 import type { RoundTrip } from '../../../net/session/round-trip.js';
+import type { ResolvedOptions } from '../../options.js';
+import type { Claims } from './claims.js';
 
 export interface PacerDeps {
-  readonly options: { readonly runtime: Runtime };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly roundTrip: Pick<RoundTrip, 'ms' | 'fewMs'>;
-  readonly claims: { readonly size: number };
+  readonly claims: Pick<Claims, 'size'>;
 }
 
 const ROUND_TRIPS_OF_CLAIM = 2;

@@ -33,6 +33,7 @@ import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { addressesOf } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { HostChecks, HostChecksDeps } from '../../entities/confirm/host-checks.js';
 import { askAbout } from '../../entities/confirm/questions.js';
 import {
@@ -55,7 +56,7 @@ export type ProbedHostsDeps = HostChecksDeps &
     readonly majority: Pick<Majority, 'reachesMajority' | 'pingTimeoutMs'>;
     readonly hostChecks: Pick<HostChecks, 'ask'>;
     readonly groupSize: Pick<GroupSize, 'reachesQuorum'>;
-    readonly roundTrip: { readonly pauseMs: number };
+    readonly roundTrip: Pick<RoundTrip, 'pauseMs'>;
     readonly liveness: Pick<Liveness, 'recentlySilentNodes' | 'prolongQuarantine'>;
   };
 

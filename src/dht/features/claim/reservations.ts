@@ -21,31 +21,31 @@ import type { Session } from '../../../net/session/session.js';
 import type { SessionPool } from '../../../net/session/session-pool.js';
 import type { Copy } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
-import type { JoinState } from '../../join-report.js';
+import type { Bootstrap } from '../../kademlia/join/bootstrap.js';
 import type { Majority } from '../../kademlia/majority/majority.js';
 import { times } from '../../times.js';
 import type { BlockingCopies } from './blocking-copies.js';
+import type { Claims } from './claims.js';
+import type { FormerOwners } from './former-owners.js';
+import type { GroupSize } from './group-size.js';
+import type { Ledger } from './pledges/ledger.js';
+import type { GroupTerms } from './pledges/terms.js';
 import { NO_STAMP } from './rounds.js';
 import type { TakeoverVotes } from './takeover-votes.js';
 import { Ties } from './ties.js';
 
 export interface ReservationsDeps
   extends Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'contacts' | 'routing'> {
-  readonly ledger?:
-    | { refusesUnprovedClaim(key: Key, claimant: EncodedContact | undefined): boolean }
-    | undefined;
-  readonly bootstrap: { readonly state: JoinState; readonly wasJoined: boolean };
+  readonly ledger?: Pick<Ledger, 'refusesUnprovedClaim'> | undefined;
+  readonly bootstrap: Pick<Bootstrap, 'state' | 'wasJoined'>;
   readonly pool: Pick<SessionPool, 'get' | 'active'>;
   readonly majority: Pick<Majority, 'mayBeCutOff'>;
-  readonly groupTerms?: { readonly doAllPledge: boolean } | undefined;
-  readonly groupSize: { readonly isForming: boolean };
-  readonly claims: { isClaiming(id: ContactId): boolean };
+  readonly groupTerms?: Pick<GroupTerms, 'doAllPledge'> | undefined;
+  readonly groupSize: Pick<GroupSize, 'isForming'>;
+  readonly claims: Pick<Claims, 'isClaiming'>;
   readonly blockingCopies: BlockingCopies;
   readonly takeoverVotes: Pick<TakeoverVotes, 'record'>;
-  readonly formerOwners: {
-    onTakeOverVote(formerCopies: readonly Copy[]): void;
-    onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, held: readonly Copy[]): void;
-  };
+  readonly formerOwners: Pick<FormerOwners, 'onTakeOverVote' | 'onTakeOver'>;
 }
 
 interface Reservation {

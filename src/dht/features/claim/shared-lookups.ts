@@ -5,11 +5,12 @@
 
 import { sleep } from '../../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import { findClosestNodes } from '../../kademlia/lookup/converge.js';
 
 export interface SharedLookupsDeps extends Pick<NodeDeps, 'options' | 'self' | 'lookupRunner'> {
-  readonly roundTrip: { readonly deadlineMs: number };
+  readonly roundTrip: Pick<RoundTrip, 'deadlineMs'>;
 }
 
 interface AllNodes {

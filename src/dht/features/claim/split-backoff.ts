@@ -6,11 +6,12 @@
 // that length at once, and a short first pause tells a loser sooner who has won.
 
 import { jittered } from '../../../base/runtime/random.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import { times } from '../../times.js';
 
 export interface SplitBackoffDeps extends Pick<NodeDeps, 'options' | 'routing'> {
-  readonly roundTrip: { readonly ms: number | undefined; readonly pauseMs: number };
+  readonly roundTrip: Pick<RoundTrip, 'ms' | 'pauseMs'>;
 }
 
 const MIN_BALLOT_MS = 2;

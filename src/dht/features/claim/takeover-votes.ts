@@ -12,9 +12,10 @@ import { ANY_AGE } from '../../../base/wire/layout.js';
 import type { Session } from '../../../net/session/session.js';
 import { type Copy, isActor } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
+import type { Claims } from './claims.js';
 
 export interface TakeoverVotesDeps extends Pick<NodeDeps, 'options'> {
-  readonly claims: { readonly probedHosts: { onHostResumed(node: EncodedContact): void } | undefined };
+  readonly claims: Pick<Claims, 'probedHosts'>;
 }
 
 const LONGEST_LEASE_MS = limits.registrationMs / 3;

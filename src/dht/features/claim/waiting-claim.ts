@@ -14,6 +14,7 @@ import { backoffMs } from '../../../base/runtime/backoff.js';
 import { randomFraction } from '../../../base/runtime/random.js';
 import { sleep } from '../../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import { type AskingDeps, askHost } from '../../entities/relay/ask-host.js';
 import type { Watches } from '../watch/watches.js';
@@ -23,7 +24,7 @@ import type { ClaimResult } from './ownerships.js';
 export type WaitingDeps = AskingDeps &
   Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> & {
     readonly claims: Pick<Claims, 'claim' | 'ownerships' | 'whyUndecided'>;
-    readonly roundTrip: { fewMs(count: number): number };
+    readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
     readonly watches: Pick<Watches, 'watch' | 'current'>;
   };
 

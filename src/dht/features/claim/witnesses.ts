@@ -14,15 +14,17 @@
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../../entities/deps.js';
+import type { Registrar } from '../../entities/registrar/registrar.js';
+import type { Peers } from '../../kademlia/join/peers.js';
 import type { Liveness } from '../../kademlia/liveness/liveness.js';
 import { closestAndSilentNodes } from '../../kademlia/majority/counted-nodes.js';
 import type { Majority } from '../../kademlia/majority/majority.js';
 
 export interface WitnessesDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {
   readonly liveness: Liveness;
-  readonly peers: { offerConnectedPeers(): void };
+  readonly peers: Pick<Peers, 'offerConnectedPeers'>;
   readonly majority: Pick<Majority, 'ping' | 'isAlone'>;
-  readonly registrar: { readonly relays: readonly EncodedContact[] };
+  readonly registrar: Pick<Registrar, 'relays'>;
 }
 
 /** A renewal needs half of the closest nodes. With fewer than three, the owner alone would be enough. */

@@ -6,7 +6,7 @@ import { type Handler, idOfTarget, RELEASED, then } from '../../entities/holder/
 import type { RelayService } from './relay-service.js';
 
 export interface BridgeHandlerDeps {
-  readonly relayService: { readonly finds: Pick<RelayService['finds'], 'run'> };
+  readonly relayService: Pick<RelayService, 'finds'>;
 }
 
 export const onFindForPeer: Handler<BridgeHandlerDeps> = (request, session, { relayService }) => {

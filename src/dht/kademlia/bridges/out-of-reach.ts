@@ -1,20 +1,23 @@
 // Detects whether some nodes cannot dial each other. Hosts announce only to nodes that they can dial, so each
 // transport may then have different copies of an id, and a find has to search every transport.
 
-import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Nodes } from '../../../base/wire/messages.js';
-import { isBridging, type Reach } from '../../../base/wire/reach.js';
+import { isBridging } from '../../../base/wire/reach.js';
 import type { NodesQuery, RequestOptions } from '../../../net/rpc/client.js';
+import type { ResolvedOptions } from '../../options.js';
+import type { OwnNode } from '../../own-node.js';
 import { stillCountsAfter } from '../liveness/liveness.js';
+import type { Routing } from '../routing/routing.js';
+import type { Bridges } from './bridges.js';
 
 export interface OutOfReachDeps {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly alarms: Alarms;
-  readonly self: { readonly transportNames: Reach };
-  readonly routing: { hasNodeOutside(reach: Reach): boolean };
-  readonly bridges: { readonly size: number; readonly contacts: readonly EncodedContact[] };
+  readonly self: Pick<OwnNode, 'transportNames'>;
+  readonly routing: Pick<Routing, 'hasNodeOutside'>;
+  readonly bridges: Pick<Bridges, 'size' | 'contacts'>;
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }
 

@@ -22,6 +22,7 @@ import { censusOf } from './census.js';
 import { explain } from './explain.js';
 import { Join, type JoinDeps } from './join.js';
 import { JoinReports } from './join-reports.js';
+import type { OwnPort } from './own-port.js';
 import { ENOUGH_NODES, type Peers } from './peers.js';
 import type { Reachability } from './reachability.js';
 import type { SeedOrigin } from './seed-list.js';
@@ -33,7 +34,7 @@ export interface BootstrapDeps
   readonly selfLookup: SelfLookup;
   readonly peers: Peers;
   /** These two are absent at a client-only node. */
-  readonly ownPort: { onUnreached(): void } | undefined;
+  readonly ownPort: Pick<OwnPort, 'onUnreached'> | undefined;
   readonly reachability: Reachability | undefined;
 }
 

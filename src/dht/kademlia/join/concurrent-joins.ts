@@ -9,15 +9,13 @@ import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolv
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { FindNode } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
+import type { Routing } from '../routing/routing.js';
+import type { Bootstrap } from './bootstrap.js';
 
 export interface ConcurrentJoinsDeps {
   readonly alarms: Alarms;
-  readonly routing: { awaitAddressChecks(): Promise<void> };
-  readonly bootstrap: {
-    /** Asks our own seeds without further delay. Resolves when our first join has ended. */
-    joinNow(): Promise<void>;
-    shouldDelayReplyTo(asker: EncodedContact): boolean;
-  };
+  readonly routing: Pick<Routing, 'awaitAddressChecks'>;
+  readonly bootstrap: Pick<Bootstrap, 'joinNow' | 'shouldDelayReplyTo'>;
 }
 
 /**

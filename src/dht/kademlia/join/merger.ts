@@ -20,9 +20,10 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { FindNode } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
 import type { KademliaDeps } from '../deps.js';
+import type { Peers } from './peers.js';
 
 export interface MergerDeps extends Pick<KademliaDeps, 'options' | 'self' | 'routing' | 'lookupRunner'> {
-  readonly peers: { findNode(node: EncodedContact, target: Key): Promise<readonly EncodedContact[]> };
+  readonly peers: Pick<Peers, 'findNode'>;
 }
 
 const MIN_INTERVAL_MS = 10_000;

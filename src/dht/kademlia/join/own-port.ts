@@ -16,12 +16,14 @@ import type { PortReport } from '../../../base/wire/messages.js';
 import { UNDIALLED_MS } from '../../../net/session/idle-sessions.js';
 import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { KademliaDeps } from '../deps.js';
+import type { Bootstrap } from './bootstrap.js';
+import type { Reachability } from './reachability.js';
 
 export interface OwnPortDeps
   extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'client' | 'routing'> {
   readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
-  readonly reachability: { readonly awaitsCheck: boolean; readonly isUndiallable: boolean };
-  readonly bootstrap: { isSeedNode(node: EncodedContact): boolean };
+  readonly reachability: Pick<Reachability, 'awaitsCheck' | 'isUndiallable'>;
+  readonly bootstrap: Pick<Bootstrap, 'isSeedNode'>;
 }
 
 /** Two dials with their handshakes, one after the other. */

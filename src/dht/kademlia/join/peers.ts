@@ -28,10 +28,12 @@ import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
 import type { LostLinks } from '../routing/lost-links.js';
 import type { Routing } from '../routing/routing.js';
+import type { Bootstrap } from './bootstrap.js';
 import type { SeedAnswer, SeedRequest } from './join.js';
 import type { Joiners } from './joiners.js';
 import type { OwnPort } from './own-port.js';
 import type { PortChecks } from './port-checks.js';
+import type { SelfLookup } from './self-lookup.js';
 
 /** Leaves no active session. The next routine ping of the same node is about 15 minutes away. */
 const ONCE = Object.freeze({ once: true });
@@ -70,7 +72,7 @@ export interface PeersDeps {
   readonly alarms: Alarms;
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
-  readonly bootstrap: { onUnreached(peer: EncodedContact): void };
+  readonly bootstrap: Pick<Bootstrap, 'onUnreached'>;
   readonly dialPolicy: DialPolicy;
   readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
@@ -85,7 +87,7 @@ export interface PeersDeps {
   readonly ownPort: OwnPort | undefined;
   readonly joiners: Joiners | undefined;
   readonly portChecks: PortChecks | undefined;
-  readonly selfLookup: { readonly listedBySeeds: readonly EncodedContact[] };
+  readonly selfLookup: Pick<SelfLookup, 'listedBySeeds'>;
 }
 
 export class Peers {

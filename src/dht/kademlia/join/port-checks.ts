@@ -6,7 +6,6 @@
 // Invariant: the word counts only for the machine that the link comes from, only where no other node is known at that
 // address, and only until a request to the peer fails. So a lie lists at most another port of the liar's own machine.
 
-import type { TransportInfo } from '../../../base/contracts/transport.js';
 import { evidenceOf } from '../../../base/evidence.js';
 import { equalBytes } from '../../../base/id/bytes.js';
 import { limits } from '../../../base/limits.js';
@@ -16,10 +15,11 @@ import { PORT_CHECK_MS } from '../../../net/session/idle-sessions.js';
 import type { Session } from '../../../net/session/session.js';
 import type { SessionPool } from '../../../net/session/session-pool.js';
 import type { KademliaDeps } from '../deps.js';
+import type { Peers } from './peers.js';
 
 export interface PortChecksDeps extends Pick<KademliaDeps, 'options' | 'routing' | 'client' | 'liveness'> {
   readonly pool: SessionPool;
-  readonly peers: { pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> };
+  readonly peers: Pick<Peers, 'pingAt'>;
 }
 
 /** The proof of a connected peer's address is renewed this long before it expires. */

@@ -15,12 +15,13 @@ import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { KademliaDeps } from '../deps.js';
+import type { Bootstrap } from './bootstrap.js';
 import type { OwnPort } from './own-port.js';
 
 export interface ReachabilityDeps
   extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> {
   readonly ownPort: Pick<OwnPort, 'wasDialled'>;
-  readonly bootstrap: { updateState(): void; isSeedNode(node: EncodedContact): boolean };
+  readonly bootstrap: Pick<Bootstrap, 'updateState' | 'isSeedNode'>;
 }
 
 /** By this time after the join, a neighbour's dial to us has succeeded or timed out. */

@@ -8,27 +8,23 @@ import { limits } from '../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { ResolvedOptions } from '../../options.js';
+import type { OwnNode } from '../../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import type { Joiners } from './joiners.js';
 import type { Merger } from './merger.js';
+import type { Peers } from './peers.js';
 
 export interface SelfLookupDeps {
-  readonly options: { readonly k: number };
+  readonly options: Pick<ResolvedOptions, 'k'>;
   readonly alarms: Alarms;
-  readonly self: { readonly isClientOnly: boolean };
+  readonly self: Pick<OwnNode, 'isClientOnly'>;
   readonly routing: Pick<
     Routing,
     'size' | 'isNeighbour' | 'newNeighbours' | 'verify' | 'checkLiveness' | 'refill'
   >;
   readonly merger?: Pick<Merger, 'onSeedReply'> | undefined;
-  readonly peers: {
-    /** Resolves to the time from which other nodes can find this one. */
-    lookUpSelf(
-      listedNodes: readonly EncodedContact[],
-      isJoining: boolean,
-      onStalled: () => void,
-    ): Promise<number>;
-  };
+  readonly peers: Pick<Peers, 'lookUpSelf'>;
   readonly joiners?: Pick<Joiners, 'has'> | undefined;
 }
 

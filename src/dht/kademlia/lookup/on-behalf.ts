@@ -12,15 +12,16 @@ import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Nodes } from '../../../base/wire/messages.js';
-import { isBridging, type Reach } from '../../../base/wire/reach.js';
+import { isBridging } from '../../../base/wire/reach.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
+import type { OwnNode } from '../../own-node.js';
 import type { Bridges } from '../bridges/bridges.js';
 import type { LookupEnd } from './lookup.js';
 import { LookupPeer } from './lookup-peer.js';
 import type { DriverDeps, QueryStep, Visit } from './run-lookup.js';
 
 export interface OnBehalfDeps {
-  readonly self: { readonly transportNames: Reach };
+  readonly self: Pick<OwnNode, 'transportNames'>;
   readonly bridges: Pick<Bridges, 'contacts'>;
   /** Asks the bridge to search for the target. Rejects if it refuses or does not answer. */
   findThrough(bridge: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes>;

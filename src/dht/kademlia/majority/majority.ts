@@ -26,9 +26,11 @@ import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
+import type { RoundTrip } from '../../../net/session/round-trip.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
 import { times } from '../../times.js';
+import type { Bootstrap } from '../join/bootstrap.js';
 import { type Liveness, stillCountsAfter } from '../liveness/liveness.js';
 import type { Routing } from '../routing/routing.js';
 import { closestAndSilentNodes } from './counted-nodes.js';
@@ -40,8 +42,8 @@ export interface MajorityDeps {
   readonly routing: Pick<Routing, 'knowsNobody' | 'closest'>;
   readonly client: Pick<RpcClient, 'ping' | 'confirm'>;
   readonly liveness: Liveness;
-  readonly bootstrap: { readonly state: string; readonly wasJoined: boolean; readonly isGuest: boolean };
-  readonly roundTrip: { readonly deadlineMs: number };
+  readonly bootstrap: Pick<Bootstrap, 'state' | 'wasJoined' | 'isGuest'>;
+  readonly roundTrip: Pick<RoundTrip, 'deadlineMs'>;
 }
 
 /** Counts how many of the nodes closest to a key we can reach. */

@@ -11,12 +11,13 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Key } from '../../../base/id/key.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { ResolvedOptions } from '../../options.js';
 import { times } from '../../times.js';
 import { type Liveness, stillCountsAfter } from '../liveness/liveness.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
 
 export interface RollCallDeps {
-  readonly options: { readonly replicas: number; readonly runtime: { now(): number } };
+  readonly options: Pick<ResolvedOptions, 'replicas' | 'runtime'>;
   readonly liveness: Liveness;
 }
 

@@ -27,7 +27,7 @@ describe('TakeoverVotes', () => {
     runtime = new VirtualRuntime();
     votes = new TakeoverVotes({
       options: { runtime } as never,
-      claims: { probedHosts: { onHostResumed() {} } },
+      claims: { probedHosts: { onHostResumed() {} } as never },
     });
     await runtime.advance(60_000);
   });

@@ -22,6 +22,7 @@ async function finish(network: LookupNetwork, options: RunOptions = {}): Promise
 /** Seeds of which none answers. */
 const failed = (count: number, fault?: DisgoverError) => ({
   start: async () => {},
+  seeksOthers: false,
   seedSummary: { count, fault },
 });
 
@@ -58,6 +59,7 @@ describe('LookupRunner', () => {
         start: [],
         bootstrap: {
           start: async () => void network.table.push(1),
+          seeksOthers: false,
           seedSummary: { count: 1, fault: undefined },
         },
       });

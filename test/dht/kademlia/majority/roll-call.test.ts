@@ -18,7 +18,7 @@ describe('a roll call', () => {
   });
 
   function rollCallOf(answered: number[], silent: number[] = [], gone: number[] = []) {
-    const rollCall = new RollCall({ liveness, options: { replicas: 4, runtime } }, key);
+    const rollCall = new RollCall({ liveness, options: { replicas: 4, runtime: runtime as never } }, key);
     for (const i of answered) rollCall.record(at(i), 'answered');
     for (const i of silent) rollCall.record(at(i), 'silent');
     for (const i of gone) rollCall.record(at(i), 'gone');

@@ -21,6 +21,7 @@ import { framesOf, isFull } from '../../../../base/wire/frames.js';
 import type { Nodes } from '../../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../../net/rpc/client.js';
 import type { LookupRunner } from '../../../kademlia/lookup/lookup-runner.js';
+import type { Contacts } from '../../contacts/contacts.js';
 import { type AckLevel, ackLevelOf } from '../publish/acks.js';
 import { URGENT_LOOKUP_MS, withdrawalFanout } from '../publish/announce.js';
 import { KeyOrder } from './key-order.js';
@@ -32,7 +33,7 @@ export interface SweepDeps {
   readonly runtime: Runtime;
   readonly lookupRunner: LookupRunner;
   readonly alarms: Alarms;
-  readonly contacts: { hostedContact(id: ContactId): EncodedContact | undefined };
+  readonly contacts: Pick<Contacts, 'hostedContact'>;
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;
   /** Counts a swept region or a lookup in the metrics. */
   readonly count: (metric: 'sweepRegion' | 'sweepLookup') => void;

@@ -19,11 +19,12 @@ import type { Changes, Keeper } from './keeper.js';
 import { Keepers, type KeepersDeps } from './keepers.js';
 import type { Ledger } from './ledger.js';
 import { leaseEndOf, leaseStartOf, NEVER, type Receipt, type Terms } from './rules.js';
+import type { GroupTerms } from './terms.js';
 
 export interface BookDeps extends KeepersDeps, BookRequestsDeps {
   readonly alarms: Alarms;
   readonly elapsed: ElapsedClock;
-  readonly groupTerms: { readonly current: Terms; readonly hasDifferingPeers: boolean } | undefined;
+  readonly groupTerms: Pick<GroupTerms, 'current' | 'hasDifferingPeers'> | undefined;
   readonly ledger: Pick<Ledger, 'apply'> | undefined;
 }
 

@@ -19,9 +19,7 @@ import { times } from '../../../times.js';
 import { countsSinceAfter, type Terms, verdictOnName, verdictOnRequest } from './rules.js';
 
 export interface LedgerDeps {
-  readonly options: Pick<ResolvedOptions, 'runtime' | 'heldBytes'> & {
-    readonly maxLeaseMs?: number | undefined;
-  };
+  readonly options: Pick<ResolvedOptions, 'runtime' | 'heldBytes' | 'maxLeaseMs'>;
   readonly reports: Pick<Reporter, 'raise'>;
   readonly alarms: Pick<Alarms, 'after'>;
 }

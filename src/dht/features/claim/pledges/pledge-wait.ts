@@ -11,14 +11,16 @@
 
 import type { Abortable } from '../../../../base/runtime/abort.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
+import type { RoundTrip } from '../../../../net/session/round-trip.js';
 import type { HostCopy } from '../../../entities/contacts/copy.js';
 import { times } from '../../../times.js';
 import { SplitBackoff, type SplitBackoffDeps } from '../split-backoff.js';
+import type { Books } from './books.js';
 import type { Pledge } from './pledge.js';
 
 export interface PledgeWaitDeps extends SplitBackoffDeps {
-  readonly roundTrip: SplitBackoffDeps['roundTrip'] & { fewMs(count: number): number };
-  readonly books: { readonly isNewProcess: boolean } | undefined;
+  readonly roundTrip: SplitBackoffDeps['roundTrip'] & Pick<RoundTrip, 'fewMs'>;
+  readonly books: Pick<Books, 'isNewProcess'> | undefined;
 }
 
 /** A won ballot waits this long for pledges. The rest of its reservations' time is for the announce. */
