@@ -67,7 +67,7 @@ export { Identity, idOfKey } from './base/identity/identity.js';
 export type { ArbiterFault } from './dht/arbitration/arbitrate.js';
 export type { Conflict, Displacement, Equivocation } from './dht/arbitration/conflict.js';
 export type { DisgoverEvents } from './dht/events.js';
-export type { ClaimResult } from './dht/features/claim/ownerships.js';
+export type { ClaimResult } from './dht/features/claim/owner/ownerships.js';
 export type {
   BootstrapFault,
   BootstrapReport,

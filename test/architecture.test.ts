@@ -38,7 +38,7 @@ function importsOf(source: string): Import[] {
 function targetOf(from: string, specifier: string): string {
   if (specifier === '#platform') return 'src/base/platform/platform.ts';
   if (specifier === '#listening') return 'src/dht/kademlia/listening.ts';
-  if (specifier === '#claimant') return 'src/dht/features/claim/claimant.ts';
+  if (specifier === '#claimant') return 'src/dht/features/claim/claimant/claimant.ts';
   if (specifier === '#serving' || specifier === '#proving') return `src/node/${specifier.slice(1)}.ts`;
   if (specifier.startsWith('.')) return posix.join(posix.dirname(from), specifier).replace(/\.js$/, '.ts');
   if (specifier.startsWith('node:')) return specifier;
@@ -102,7 +102,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     breaksLayersOf('src/'),
   ],
   'each file of src/dht is on a floor, and imports nothing of a higher one': [
-    'src/dht/kademlia/join/peers.ts → src/dht/entities/holder/share.ts',
+    'src/dht/kademlia/join/peers.ts → src/dht/entities/holder/handoff/share.ts',
     breaksLayersOf('src/dht/'),
   ],
   'each file of a floor is in a layer, and imports no code of a higher one': [

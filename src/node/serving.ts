@@ -1,16 +1,16 @@
 // The parts above Kademlia that only a listening node has: it holds replicas, votes, serves watchers and relays for others. A web
 // page seldom listens, so it loads this file only if it does (`serving.browser.ts`).
 
-import { Handoff, type HandoffDeps } from '../dht/entities/holder/handoff.js';
+import { Handoff, type HandoffDeps } from '../dht/entities/holder/handoff/handoff.js';
+import type { ShareFetch } from '../dht/entities/holder/handoff/share-fetch.js';
 import { Holder, type HolderDeps } from '../dht/entities/holder/holder.js';
-import type { ShareFetch } from '../dht/entities/holder/share-fetch.js';
 import { reportEvictions } from '../dht/entities/holder/store-full.js';
 import type { RelayHooks, VoterHooks } from '../dht/entities/hooks.js';
-import type { FormerOwners } from '../dht/features/claim/former-owners.js';
 import { Ledger, type LedgerDeps } from '../dht/features/claim/pledges/ledger.js';
 import type { GroupTerms } from '../dht/features/claim/pledges/terms.js';
-import { Reservations, type ReservationsDeps } from '../dht/features/claim/reservations.js';
-import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/features/claim/takeover-votes.js';
+import type { FormerOwners } from '../dht/features/claim/voter/former-owners.js';
+import { Reservations, type ReservationsDeps } from '../dht/features/claim/voter/reservations.js';
+import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/features/claim/voter/takeover-votes.js';
 import { RelayService, type RelayServiceDeps } from '../dht/features/relay-service/relay-service.js';
 import { Watchers, type WatchersDeps } from '../dht/features/watch/watchers.js';
 import type { ReplicaHooks } from '../dht/kademlia/hooks.js';

@@ -25,7 +25,7 @@ import type { ContactEvents } from './contacts/deps.js';
 import { CacheConflicts } from './find/cache-conflicts.js';
 import { EarlierReads } from './find/earlier-reads.js';
 import { Finder } from './find/find.js';
-import type { Handoff } from './holder/handoff.js';
+import type { Handoff } from './holder/handoff/handoff.js';
 import type { ClaimHooks, RelayHooks, WatchHooks } from './hooks.js';
 import { Registrar } from './registrar/registrar.js';
 

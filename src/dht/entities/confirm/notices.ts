@@ -1,6 +1,6 @@
 // Tells a host that its contact has lost to another one, in case the winning host cannot reach it. The losing
 // host does not take our word: it sends its contact to the holders again, and learns the winner from them. So a
-// false notice costs only those requests. A former owner learns of a takeover in the same way (`claim/former-owners.ts`).
+// false notice costs only those requests. A former owner learns of a takeover in the same way (`claim/voter/former-owners.ts`).
 //
 // Invariant: a notice stays in its host's queue until the host answers it or has exited, or times.retryWindowMs has passed.
 // A host that was cut off for that long republishes its ids by itself, and finds out then.

@@ -1,5 +1,5 @@
 // When a claim takes an id from an unresponsive host, that host's old registration is listed here. A listed
-// registration is ignored even if the arbiter prefers it, until `claim/former-owners.ts` has told the old host.
+// registration is ignored even if the arbiter prefers it, until `claim/voter/former-owners.ts` has told the old host.
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';

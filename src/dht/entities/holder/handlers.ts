@@ -5,7 +5,7 @@ import { limits } from '../../../base/limits.js';
 import type { FindNode, Share } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
 import type { ResolvedOptions } from '../../options.js';
-import type { Handoff } from './handoff.js';
+import type { Handoff } from './handoff/handoff.js';
 import type { Holder } from './holder.js';
 import { type Handler, idOfTarget, type Later, type Outcome, RELEASED, then, type Value } from './outcome.js';
 

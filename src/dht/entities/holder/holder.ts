@@ -29,7 +29,7 @@ import { hostOf, mayReplace, refusalOfAnnounce, type Sender } from '../contacts/
 import type { RelayHooks, VoterHooks } from '../hooks.js';
 import { AddressVerifier, type AddressVerifierDeps } from './address-verifier.js';
 import { CROWDED_HOSTS, CrowdedIds } from './crowded-ids.js';
-import type { Handoff } from './handoff.js';
+import type { Handoff } from './handoff/handoff.js';
 import type { Taken } from './take-announced.js';
 
 export interface HolderDeps extends AddressVerifierDeps {

@@ -5,7 +5,7 @@ import type { SelfLookup } from '../../kademlia/join/self-lookup.js';
 import type { Majority } from '../../kademlia/majority/majority.js';
 import type { Notices } from '../confirm/notices.js';
 import type { NodeDeps } from '../deps.js';
-import type { Handoff } from '../holder/handoff.js';
+import type { Handoff } from '../holder/handoff/handoff.js';
 import type { ClaimHooks } from '../hooks.js';
 
 /** The parts of the node that the registrar uses. `Entities` creates the required ones before the registrar. */

@@ -18,7 +18,7 @@ import { OUTAGE_NODES, type Outage } from '../../kademlia/liveness/liveness.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import { times } from '../../times.js';
 import type { LocalRegistrations } from '../contacts/local-registrations.js';
-import type { ShareSender } from '../holder/share-sender.js';
+import type { ShareSender } from '../holder/handoff/share-sender.js';
 import type { Announcer } from './announcer.js';
 import type { RelayedEntities } from './relayed-entities.js';
 

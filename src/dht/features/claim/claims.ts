@@ -25,14 +25,14 @@
 // Invariant: deploys, scaling and crashes never give an id two running owners, as long as one of its holders
 // survives. Neither does a partition, if the owner has a lease, the group has at most k nodes, and the
 // partition drops packets and heals within times.silentNodeMs (30 s). With the option `quorum`, a partition may be
-// of any size, kind and length (`claim/group-size.ts`), unless other faults come with it. Those are not covered; see the last list.
+// of any size, kind and length (`claim/group/group-size.ts`), unless other faults come with it. Those are not covered; see the last list.
 //
 // Why two claims cannot both win:
 // - Concurrent claims: a voter reserves an id for one process at a time, and a single refusal fails a ballot.
 //   So of two claimants that reach a common voter, at most one wins. If they split the reservations, one
 //   of them backs off (`ties.ts`).
 // - Consecutive claims: a voter stores the winner's copy before it releases the reservation, and votes
-//   `taken` from then on. Copies are handed off when holders change (`holder/handoff.ts`), and a ballot is
+//   `taken` from then on. Copies are handed off when holders change (`holder/handoff/handoff.ts`), and a ballot is
 //   retried if most of its grants come from voters that may still lack them.
 // - Slow claimants: a reservation lasts for up to 30 s, but a rival can get it once its claimant has been
 //   unresponsive for times.reservedMs (5 s). So a claimant relies on only those 5 s, and needs a new ballot
@@ -73,13 +73,13 @@ import { Semaphore } from '../../../base/runtime/semaphore.js';
 import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { HostCopy } from '../../entities/contacts/copy.js';
-import type { Ballots, BallotsDeps } from './ballots.js';
-import type { Contest, ContestDeps } from './contest.js';
+import type { Ballots, BallotsDeps } from './claimant/ballots.js';
+import type { Contest, ContestDeps } from './claimant/contest.js';
+import { ownerTextOf } from './claimant/owner-text.js';
+import type { ProbedHosts, ProbedHostsDeps } from './claimant/probed-hosts.js';
+import type { Turn, TurnDeps } from './claimant/turn.js';
 import type { Marks, MarksDeps } from './marks.js';
-import { ownerTextOf } from './owner-text.js';
-import type { ClaimResult, Ownerships, OwnershipsDeps } from './ownerships.js';
-import type { ProbedHosts, ProbedHostsDeps } from './probed-hosts.js';
-import type { Turn, TurnDeps } from './turn.js';
+import type { ClaimResult, Ownerships, OwnershipsDeps } from './owner/ownerships.js';
 
 export type ClaimsDeps = BallotsDeps & ContestDeps & MarksDeps & OwnershipsDeps & ProbedHostsDeps;
 

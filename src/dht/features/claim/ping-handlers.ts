@@ -6,7 +6,7 @@ import type { BookChanges, Pong } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
 import type { SessionPool } from '../../../net/session/session-pool.js';
 import type { RelayService } from '../relay-service/relay-service.js';
-import type { IndirectProbes } from './indirect-probes.js';
+import type { IndirectProbes } from './group/indirect-probes.js';
 import type { Ledger } from './pledges/ledger.js';
 import type { GroupTerms } from './pledges/terms.js';
 

@@ -2,7 +2,7 @@
 //
 // A lookup stalls when only silent or very slow nodes are left. Its callers, such as `start`, then go on. The lookup
 // itself continues, because a slow node may hold replicas, or know neighbours that no other node has listed. Until it
-// ends, this node tells others that it is joining (`holder/share.ts`), so nobody relies on what it may lack.
+// ends, this node tells others that it is joining (`holder/handoff/share.ts`), so nobody relies on what it may lack.
 
 import { limits } from '../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';

@@ -13,7 +13,7 @@ import type { ElapsedClock } from '../../../../base/runtime/elapsed-clock.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Pledged, Token } from '../../../../base/wire/messages.js';
 import { NO_EDITION, TOKEN_BYTES, tokenOf } from '../../../../base/wire/pledge-parts.js';
-import type { LeaseTerms } from '../lease-terms.js';
+import type { LeaseTerms } from '../owner/lease-terms.js';
 import { BookRequests, type BookRequestsDeps } from './book-requests.js';
 import type { Changes, Keeper } from './keeper.js';
 import { Keepers, type KeepersDeps } from './keepers.js';

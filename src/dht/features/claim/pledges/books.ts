@@ -4,7 +4,7 @@ import type { ClaimOptions } from '../../../../base/call-options.js';
 import { DisgoverError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
-import { keyOfTerms, type LeaseTerms } from '../lease-terms.js';
+import { keyOfTerms, type LeaseTerms } from '../owner/lease-terms.js';
 import { Book, type BookDeps } from './book.js';
 import { Pledge } from './pledge.js';
 import { NEVER } from './rules.js';

@@ -7,7 +7,7 @@ import type { Token } from '../../../../base/wire/messages.js';
 import type { NodeDeps } from '../../../entities/deps.js';
 import type { Liveness } from '../../../kademlia/liveness/liveness.js';
 import { closestAndSilentNodes } from '../../../kademlia/majority/counted-nodes.js';
-import type { GroupSize } from '../group-size.js';
+import type { GroupSize } from '../group/group-size.js';
 import { Keeper, type KeeperDeps } from './keeper.js';
 
 export interface KeepersDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {

@@ -14,7 +14,7 @@ import { randomFraction } from '../../../../base/runtime/random.js';
 import type { RoundTrip } from '../../../../net/session/round-trip.js';
 import type { HostCopy } from '../../../entities/contacts/copy.js';
 import { times } from '../../../times.js';
-import { SplitBackoff, type SplitBackoffDeps } from '../split-backoff.js';
+import { SplitBackoff, type SplitBackoffDeps } from '../claimant/split-backoff.js';
 import type { Books } from './books.js';
 import type { Pledge } from './pledge.js';
 

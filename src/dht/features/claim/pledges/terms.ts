@@ -11,7 +11,7 @@ import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Hello } from '../../../../base/wire/messages.js';
 import type { NodeDeps } from '../../../entities/deps.js';
 import type { Liveness } from '../../../kademlia/liveness/liveness.js';
-import { MetNodes } from '../met-nodes.js';
+import { MetNodes } from '../group/met-nodes.js';
 import { isTooLargeFor, quorumInForce, type Terms } from './rules.js';
 
 export interface GroupTermsDeps extends Pick<NodeDeps, 'options' | 'self' | 'routing'> {

@@ -1,0 +1,72 @@
+// Sends replicas to another holder, in batches that each fit into one FIND-NODE request.
+
+import { DisgoverError } from '../../../../base/errors.js';
+import { limits } from '../../../../base/limits.js';
+import type { Alarms } from '../../../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import { batchesOf } from '../../../../base/wire/frames.js';
+import type { HandedOver, Nodes } from '../../../../base/wire/messages.js';
+import type { NodesQuery } from '../../../../net/rpc/client.js';
+import type { Copy } from '../../contacts/copy.js';
+
+export interface Route {
+  readonly to: EncodedContact;
+  readonly request: (query: NodesQuery) => Promise<Nodes>;
+}
+
+/** The bytes for the numbers that are sent with each copy: length, lifetime, registration time and `leaseMs`. */
+const COPY_OVERHEAD_BYTES = 15;
+/** The most bytes of copies in one request. It leaves room for the request's other fields. */
+const BATCH_BYTES = limits.partsBytes - limits.envelopeBytes;
+const REQUESTS_AT_ONCE = 4;
+/**
+ * A receiver whose queue is full rejects a batch, but frees space as hosts confirm the queued copies. So the
+ * sender retries for up to five seconds.
+ */
+const RETRY_PAUSE_MS = 100;
+const MAX_ATTEMPTS = 50;
+
+/** Converts a copy to the form in which it is sent to another holder. */
+export function handedOverOf({ contact, expiresAt, stamp, host, leaseMs }: Copy, now: number): HandedOver {
+  const ttlSeconds = Math.ceil(Math.min(expiresAt - now, limits.registrationMs) / 1_000);
+  return { contact, ttlSeconds, origin: { stamp, host, leaseMs } };
+}
+
+/**
+ * Resolves when the receiver has accepted all copies.
+ * @throws the errors of a request; `ERR_BUSY` if the receiver's queue stays full.
+ */
+export async function sendCopies(copies: Iterable<HandedOver>, route: Route, alarms: Alarms): Promise<void> {
+  // The workers share one generator. If a worker throws, its `for...of` closes the generator for all of them.
+  const batches = batchesOf(BATCH_BYTES, copies, bytesOf);
+  const runWorker = async () => {
+    for (const batch of batches) await sendBatch(batch, route, alarms);
+  };
+  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, runWorker));
+}
+
+async function sendBatch(batch: readonly HandedOver[], route: Route, alarms: Alarms): Promise<void> {
+  // The copies travel in a FIND-NODE. Asking for the receiver's own id keeps lists of nodes out of the response.
+  const query = { target: { id: route.to.idBytes }, exactWillDo: true, handedOver: batch };
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const { deferred: isReceiverFull } = await route.request(query);
+    if (!isReceiverFull) return;
+    await alarms.sleep(RETRY_PAUSE_MS);
+  }
+  throw new DisgoverError('BUSY', 'the receiver has no room for the replicas of this handoff');
+}
+
+/** Appends the item to the receiver's list, which is created if necessary. */
+export function addForReceiver<Receiver, Item>(
+  lists: Map<Receiver, Item[]>,
+  receiver: Receiver,
+  item: Item,
+): void {
+  const list = lists.get(receiver);
+  if (list === undefined) lists.set(receiver, [item]);
+  else list.push(item);
+}
+
+function bytesOf({ contact, origin }: HandedOver): number {
+  return COPY_OVERHEAD_BYTES + contact.bytes.length + (origin?.host?.length ?? 0);
+}

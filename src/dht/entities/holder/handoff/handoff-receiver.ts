@@ -1,0 +1,410 @@
+// Receives copies from other holders, and stores each one only after its host has confirmed it. A copy
+// that is still waiting is not served, but it keeps this node from saying "not found" or granting a claim.
+// The merge of a set has no host, and goes to `handed-merges.ts` instead.
+//
+// A claim ends with its host's goodbye, whether that arrives before the copy or after it. Otherwise the copy would pass
+// from holder to holder, and the next claim would wait as if the host had crashed. A host says goodbye only to nodes that
+// it has met, so a stranger is asked about its claims at once.
+
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import { limits } from '../../../../base/limits.js';
+import type { Alarm, Alarms } from '../../../../base/runtime/alarms.js';
+import { backoffMs } from '../../../../base/runtime/backoff.js';
+import { LazyMap } from '../../../../base/runtime/lazy-map.js';
+import { RateLimit } from '../../../../base/runtime/rate-limit.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import type { HandedOver } from '../../../../base/wire/messages.js';
+import { times } from '../../../times.js';
+import {
+  type Confirmation,
+  copyToStore,
+  type HostCopy,
+  hasOwnAddress,
+  hostKeyOf,
+  mayAnswerLater,
+  unconfirmedCopy,
+} from '../../contacts/copy.js';
+import { ExitedOwners } from './exited-owners.js';
+
+export interface HandoffReceiverDeps {
+  readonly now: () => number;
+  readonly alarms: Alarms;
+  readonly heldBytes?: number | undefined;
+  /** Whether this node should hold the contact but does not yet. */
+  readonly isWanted: (contact: EncodedContact, isFromClosingNode: boolean) => boolean;
+  readonly isJoining?: () => boolean;
+  readonly isStranger?: (host: ContactId) => boolean;
+  readonly hasJustLeft?: (host: ContactId, at: EncodedContact) => boolean;
+  /**
+   * Called for each wanted contact that the arbiter may have merged from several hosts' contacts. Returns whether our
+   * arbiter is known to merge such contacts.
+   */
+  readonly onPossibleMerge?: (contact: EncodedContact, from: EncodedContact | undefined) => boolean;
+  /** Called for each wanted merge, and for each copy that is queued for confirmation. */
+  readonly onQueued?: (id: ContactId, isFromClosingNode: boolean) => void;
+  readonly askHost: (copy: HostCopy) => Promise<Confirmation>;
+  /** Asks the host to confirm the copy, but stops waiting after `waitMs`. */
+  readonly askHostWithin: (copy: HostCopy, waitMs: number) => Promise<Confirmation>;
+  /** Called for a copy that nobody can confirm, because its host has exited or does not respond. */
+  readonly onHostAbsent?: (copy: HostCopy) => void;
+  readonly onDenied?: (copy: HostCopy) => void;
+  readonly store: (copy: HostCopy) => void;
+}
+
+/** A host, and the copies that it has yet to confirm. */
+interface Host {
+  readonly key: string;
+  readonly unconfirmedCopies: Map<ContactId, HostCopy>;
+  failedAttempts: number;
+  /**
+   * How long the host may be silent before its copies are ignored. At least the `leaseMs` of each copy, because a
+   * host that is cut off keeps its claim for that long.
+   */
+  maxSilenceMs: number;
+  /** When the first unanswered request to the host was sent. */
+  silentSince?: number | undefined;
+  /** Whether this host may be asked ahead of the queued hosts, because a find has needed one of its copies. */
+  maySkipQueue?: boolean;
+}
+
+/** An unresponsive host is asked at least this many times. The pauses double, and add up to 155 seconds. */
+const MIN_ATTEMPTS = 6;
+const FIRST_BACKOFF_MS = 5_000;
+const MAX_BACKOFF_MS = 160_000;
+const MAX_HOSTS_AT_ONCE = limits.claimsAtOnce;
+/**
+ * Asking a host is made to last at least this long. That limits how many connections per second a peer can make
+ * this node open by sending it copies.
+ */
+const MIN_MS_PER_HOST = (1_000 * MAX_HOSTS_AT_ONCE) / limits.verificationsPerSecond;
+
+/** The most copies to ask one host about at once. A larger batch would delay finds that need the same host. */
+const COPIES_PER_BATCH = 96;
+/**
+ * A joining node collects copies for this long before it asks their hosts, so that one PING confirms many. A copy
+ * that a find needs is confirmed at once.
+ */
+const GATHER_MS = 2_000;
+/** Once this many bytes are queued, a joining node asks the hosts without waiting for more copies. */
+const GATHER_BELOW_BYTES = limits.handedBytes / 8;
+/** Hosts whose copies a find needs skip the queue. This is the burst size of the rate limit for that. */
+const QUEUE_SKIP_BURST = 100;
+
+export class HandoffReceiver {
+  /** The capacity for unconfirmed copies. It scales with the option `heldBytes`. */
+  readonly maxBytes: number;
+  readonly exitedOwners = new ExitedOwners();
+  readonly #deps: HandoffReceiverDeps;
+  // The hosts that have copies to confirm. Those copies take at most `maxBytes` in all.
+  readonly #hosts = new LazyMap<string, Host>();
+  // Those of the hosts that are waiting for their turn to be asked.
+  readonly #hostsToAsk = new Set<Host>();
+  // For each id, the hosts that have yet to confirm a copy of it: one entry per unconfirmed copy.
+  readonly #hostsByContactId = new LazyMap<ContactId, readonly Host[]>();
+  readonly #queueSkipLimit = new RateLimit(QUEUE_SKIP_BURST, limits.verificationsPerSecond);
+  // `onHostAbsent` may start a find, which asks the host again. If finds reported a copy again, that would never end.
+  readonly #reportedAbsent = new WeakSet<HostCopy>();
+  #queuedBytes = 0;
+  #hostsBeingAsked = 0;
+  #gatherAlarm: Alarm | undefined;
+  #isClosed = false;
+
+  constructor(deps: HandoffReceiverDeps) {
+    this.#deps = deps;
+    this.maxBytes = limits.handedBytes * Math.max(1, (deps.heldBytes ?? 0) / limits.heldBytes);
+  }
+
+  /** The number of ids with unconfirmed copies. */
+  get size(): number {
+    return this.#hostsByContactId.size;
+  }
+
+  ids(): Iterable<ContactId> {
+    return this.#hostsByContactId.keys();
+  }
+
+  /** The unconfirmed copies of the id. */
+  unconfirmedCopiesOf(id: ContactId): readonly HostCopy[] {
+    return this.#unexpiredCopiesOf(this.#hostsByContactId.get(id) ?? [], id);
+  }
+
+  /**
+   * The id's unconfirmed copies, except those whose hosts have been silent too long. While there are any, this
+   * node must not answer "not found".
+   */
+  copiesStillAwaited(id: ContactId): readonly HostCopy[] {
+    const hosts = this.#hostsByContactId.get(id)?.filter((host) => !this.#isSilentTooLong(host)) ?? [];
+    return this.#unexpiredCopiesOf(hosts, id);
+  }
+
+  /**
+   * Asks the hosts to confirm the id's copies now, as far as the rate limit allows. Resolves when they have
+   * responded, or after `waitMs`.
+   */
+  confirmNow(id: ContactId, waitMs: number): Promise<unknown> {
+    const hosts = this.#hostsByContactId.get(id) ?? [];
+    return Promise.all(hosts.map((host) => this.#askAheadOfQueue(host, id, waitMs)));
+  }
+
+  /** Asks the host to confirm its copy of the id. Returns `undefined` if there is nothing to wait for. */
+  #askAheadOfQueue(host: Host, id: ContactId, waitMs: number): Promise<unknown> | undefined {
+    if (!this.#tryToSkipQueue(host)) return undefined;
+    const copy = host.unconfirmedCopies.get(id) as HostCopy;
+    const storedOrDropped = this.#confirmCopy(host, copy, this.#reportedAbsent.has(copy));
+    // Do not wait for a host that has long been silent. If it does confirm, the copy is stored for the next find.
+    if (this.#isSilentTooLong(host)) return undefined;
+    // `storedOrDropped` has no time limit, so wait for it only if the host answers within `waitMs`.
+    return this.#deps.askHostWithin(copy, waitMs).then(({ type }) => {
+      const wasAsked = type !== 'trusted';
+      const hasAnsweredInTime = wasAsked && type !== 'silent';
+      return hasAnsweredInTime ? storedOrDropped : undefined;
+    });
+  }
+
+  /**
+   * Returns whether the host may be asked ahead of the queue. Each host is charged to the rate limit only once.
+   */
+  #tryToSkipQueue(host: Host): boolean {
+    if (!host.maySkipQueue) host.maySkipQueue = this.#queueSkipLimit.take(this.#deps.now());
+    return host.maySkipQueue;
+  }
+
+  /** Forgets the id's unconfirmed copies for which `hasEnded` returns true. */
+  drop(id: ContactId, hasEnded: (copy: HostCopy) => boolean): void {
+    this.exitedOwners.delete(id);
+    for (const host of this.#hostsByContactId.get(id) ?? [])
+      if (hasEnded(host.unconfirmedCopies.get(id) as HostCopy)) this.#forgetCopy(host, id);
+  }
+
+  /** Drops the copies of a host that has said goodbye. Its address may never refuse a connection to show the exit. */
+  onHostClosed(node: EncodedContact): void {
+    const host = hasOwnAddress(node) ? this.#hosts.get(hostKeyOf(node)) : undefined;
+    if (host === undefined) return;
+    for (const [id, copy] of host.unconfirmedCopies) {
+      if (copy.host !== node.id) continue;
+      this.#deps.onHostAbsent?.(copy);
+      this.#forgetCopy(host, id);
+    }
+  }
+
+  /**
+   * Queues the copies that this node wants, and has their hosts confirm them. Skips copies without an address.
+   * Returns false, and queues nothing, if the whole batch does not fit.
+   */
+  enqueue(handedOver: readonly HandedOver[], isFromClosingNode = false, from?: EncodedContact): boolean {
+    const bytes = handedOver.reduce((sum, { contact }) => sum + memoryBytesOf(contact), 0);
+    if (!this.#makeRoom(bytes)) return false;
+    for (const [i, copy] of handedOver.entries()) {
+      this.#enqueueIfWanted(copy, mayBeMerge(copy, handedOver[i + 1]), isFromClosingNode, from);
+      copy.contact.forgetParsed();
+    }
+    // A set without running hosts can be fetched only while half of its holders have it, and the next may restart soon.
+    const hasSet = handedOver.some((copy, i) => mayBeMerge(copy, handedOver[i + 1]));
+    const shouldWaitForMore =
+      !hasSet &&
+      this.#deps.isJoining?.() &&
+      this.#queuedBytes < GATHER_BELOW_BYTES &&
+      !handedOver.some(
+        ({ origin }) => origin?.leaseMs && origin.host && this.#deps.isStranger?.(origin.host),
+      );
+    if (shouldWaitForMore) this.#askQueuedHostsLater();
+    else this.#askQueuedHosts();
+    return true;
+  }
+
+  #enqueueIfWanted(
+    copy: HandedOver,
+    isPossibleMerge: boolean,
+    isFromClosingNode: boolean,
+    from: EncodedContact | undefined,
+  ): void {
+    const { contact, ttlSeconds, origin } = copy;
+    const expiresAt = this.#deps.now() + Math.min(1_000 * ttlSeconds, limits.registrationMs);
+    const isAlreadyQueued = this.unconfirmedCopiesOf(contact.id).some((queued) =>
+      queued.contact.equals(contact),
+    );
+    if (isAlreadyQueued || !this.#deps.isWanted(contact, isFromClosingNode)) return;
+    if (origin?.leaseMs && origin.host && this.#deps.hasJustLeft?.(origin.host, contact)) return;
+    const isMerge = isPossibleMerge && this.#deps.onPossibleMerge?.(contact, from) && origin && !origin.host;
+    if (!isMerge && contact.addresses.length === 0) return;
+    if (!isMerge) this.#addCopy(unconfirmedCopy(contact, expiresAt, origin));
+    this.#deps.onQueued?.(contact.id, isFromClosingNode);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#hosts.clear();
+    this.#hostsByContactId.clear();
+    this.#hostsToAsk.clear();
+  }
+
+  /** The id's unexpired copies that these hosts have yet to confirm. */
+  #unexpiredCopiesOf(hosts: readonly Host[], id: ContactId): readonly HostCopy[] {
+    const now = this.#deps.now();
+    return hosts
+      .map((host) => host.unconfirmedCopies.get(id) as HostCopy)
+      .filter(({ expiresAt }) => expiresAt > now);
+  }
+
+  /** Whether the host has been unresponsive for so long that its waiting copies are ignored. */
+  #isSilentTooLong(host: Host): boolean {
+    return this.#hasBeenSilentFor(host, host.maxSilenceMs);
+  }
+
+  #hasBeenSilentFor({ silentSince }: Host, ms: number): boolean {
+    return silentSince !== undefined && this.#deps.now() - silentSince >= ms;
+  }
+
+  /** Returns whether `bytes` more fit, if necessary after evicting the copies of unresponsive hosts. */
+  #makeRoom(bytes: number): boolean {
+    const hasRoom = () => this.#queuedBytes + bytes <= this.maxBytes;
+    if (hasRoom()) return true;
+    for (const host of this.#hosts.values()) {
+      // Use a fixed time here. `host.maxSilenceMs` depends on the `leaseMs` of the copies, which a malicious
+      // sender could inflate to keep them from being evicted.
+      if (!this.#hasBeenSilentFor(host, times.silentNodeMs)) continue;
+      for (const id of host.unconfirmedCopies.keys()) this.#forgetCopy(host, id);
+    }
+    return hasRoom();
+  }
+
+  /** Queues a copy for confirmation by its host, in place of any earlier one with the same id and host. */
+  #addCopy(copy: HostCopy): void {
+    const { contact } = copy;
+    const hostKey = hostKeyOf(contact, copy.host);
+    const host = this.#hosts.get(hostKey) ?? this.#addHost(hostKey);
+    // A host that is cut off keeps its claim for `leaseMs`, so wait for it at least that long.
+    host.maxSilenceMs = Math.max(host.maxSilenceMs, copy.leaseMs ?? 0);
+    this.#forgetCopy(host, contact.id);
+    this.exitedOwners.delete(contact.id);
+    host.unconfirmedCopies.set(contact.id, copy);
+    const otherHosts = this.#hostsByContactId.get(contact.id) ?? [];
+    this.#hostsByContactId.set(contact.id, [...otherHosts, host]);
+    this.#queuedBytes += memoryBytesOf(contact);
+  }
+
+  #addHost(key: string): Host {
+    const host: Host = {
+      key,
+      unconfirmedCopies: new Map(),
+      failedAttempts: 0,
+      maxSilenceMs: times.silentNodeMs,
+    };
+    this.#hostsToAsk.add(host);
+    this.#hosts.set(key, host);
+    return host;
+  }
+
+  #askQueuedHostsLater(): void {
+    this.#gatherAlarm ??= this.#deps.alarms.after(GATHER_MS, () => {
+      this.#gatherAlarm = undefined;
+      this.#askQueuedHosts();
+    });
+  }
+
+  /** Starts asking as many queued hosts as the concurrency limit allows. */
+  #askQueuedHosts(): void {
+    for (const host of this.#hostsToAsk) {
+      if (this.#isClosed || this.#hostsBeingAsked >= MAX_HOSTS_AT_ONCE) return;
+      this.#hostsToAsk.delete(host);
+      void this.#askHost(host);
+    }
+  }
+
+  /** Asks a host about its waiting copies. Then forgets the host, or queues it again if copies remain. */
+  async #askHost(host: Host): Promise<void> {
+    this.#hostsBeingAsked++;
+    const [hasAnsweredAll] = await Promise.all([
+      this.#confirmAllOf(host),
+      this.#deps.alarms.sleep(MIN_MS_PER_HOST),
+    ]);
+    this.#hostsBeingAsked--;
+    if (this.#isClosed) return;
+    if (!hasAnsweredAll) this.#retryLaterOrGiveUp(host);
+    // The host has answered everything, but more of its copies may have arrived during the wait.
+    else if (host.unconfirmedCopies.size > 0) this.#hostsToAsk.add(host);
+    else this.#forgetHost(host);
+    this.#askQueuedHosts();
+  }
+
+  /** Queues a silent host again after a growing pause, or drops its copies once attempts and time are used up. */
+  #retryLaterOrGiveUp(host: Host): void {
+    host.failedAttempts++;
+    if (host.failedAttempts >= MIN_ATTEMPTS && this.#isSilentTooLong(host)) {
+      this.#forgetHost(host);
+      return;
+    }
+    const pauseMs = backoffMs(FIRST_BACKOFF_MS, host.failedAttempts - 1, MAX_BACKOFF_MS);
+    this.#deps.alarms.after(pauseMs, () => {
+      this.#hostsToAsk.add(host);
+      this.#askQueuedHosts();
+    });
+  }
+
+  /** Stores the copies that the host confirms. Resolves to false if the host must be asked again later. */
+  async #confirmAllOf(host: Host): Promise<boolean> {
+    while (host.unconfirmedCopies.size > 0 && !this.#isClosed) {
+      const batch: Promise<boolean>[] = [];
+      for (const copy of host.unconfirmedCopies.values()) {
+        batch.push(this.#confirmCopy(host, copy));
+        if (batch.length === COPIES_PER_BATCH) break;
+      }
+      const hasAnsweredAll = (await Promise.all(batch)).every(Boolean);
+      if (!hasAnsweredAll) return false;
+    }
+    return true;
+  }
+
+  /**
+   * Asks the host about one copy, then stores or drops the copy. If the host has not responded but may still be
+   * running, keeps the copy waiting and resolves to false. `isQuiet`: an absent host is not reported.
+   */
+  async #confirmCopy(host: Host, copy: HostCopy, isQuiet = false): Promise<boolean> {
+    const { id } = copy.contact;
+    const askedAt = this.#deps.now();
+    const confirmation = await this.#deps.askHost(copy);
+    const isAbsent = confirmation.type === 'silent' && !this.#isClosed;
+    if (isAbsent && !isQuiet && host.unconfirmedCopies.get(id) === copy) {
+      this.#reportedAbsent.add(copy);
+      this.#deps.onHostAbsent?.(copy);
+    }
+    if (mayAnswerLater(confirmation, copy)) {
+      host.silentSince ??= askedAt;
+      return false;
+    }
+    host.silentSince = undefined;
+    if (confirmation.type === 'denied') this.#deps.onDenied?.(copy);
+    if (confirmation.type === 'confirmed' && !this.#isClosed) this.#deps.store(copyToStore(confirmation));
+    if (host.unconfirmedCopies.get(id) !== copy) return true;
+    this.#forgetCopy(host, id);
+    if (isAbsent && !this.#hostsByContactId.has(id)) this.exitedOwners.add(copy);
+    return true;
+  }
+
+  #forgetCopy(host: Host, id: ContactId): void {
+    const copy = host.unconfirmedCopies.get(id);
+    if (copy === undefined) return;
+    host.unconfirmedCopies.delete(id);
+    const otherHosts = this.#hostsByContactId.get(id)?.filter((other) => other !== host) ?? [];
+    if (otherHosts.length > 0) this.#hostsByContactId.set(id, otherHosts);
+    else this.#hostsByContactId.delete(id);
+    this.#queuedBytes -= memoryBytesOf(copy.contact);
+  }
+
+  #forgetHost(host: Host): void {
+    for (const id of host.unconfirmedCopies.keys()) this.#forgetCopy(host, id);
+    this.#hosts.delete(host.key);
+  }
+}
+
+/** Whether the arbiter may have made this copy by merging the contacts of several hosts. */
+function mayBeMerge({ contact, origin }: HandedOver, nextCopy: HandedOver | undefined): boolean {
+  // `stamp` is the time of registration. It is 0 for a merged contact, which no host has registered.
+  if (origin !== undefined) return origin.stamp === 0;
+  // Older disgover versions send no origin. They list a merged contact ahead of the id's other contacts.
+  return nextCopy?.contact.id === contact.id;
+}
+
+function memoryBytesOf({ bytes }: EncodedContact): number {
+  return bytes.length + limits.heldEntryOverheadBytes;
+}

@@ -1,0 +1,70 @@
+// Sends a newcomer this node's own registrations, in a group so small that every node holds every id.
+//
+// A handed-off copy must be confirmed by its host, but a host's announce is stored at once. So each host announces its
+// contacts to the newcomer. That replaces one of the two holders that would send them, and the republish after churn.
+//
+// Invariant: a host announces only to a newcomer that is in its routing table. So the newcomer gets each earlier
+// registration from here, and each later registration or withdrawal in the usual way.
+
+import { isContactRefused } from '../../../../base/errors.js';
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import { framesOf } from '../../../../base/wire/frames.js';
+import type { HandedOver } from '../../../../base/wire/messages.js';
+import type { NodeDeps } from '../../deps.js';
+import type { Registrar } from '../../registrar/registrar.js';
+import { type Route, sendCopies } from './handoff-frames.js';
+import type { Holdings } from './holdings.js';
+
+export interface OwnShareDeps extends Pick<NodeDeps, 'alarms' | 'contacts' | 'admission'> {
+  readonly registrar: Pick<Registrar, 'triggers'>;
+}
+
+/** Resolves when the newcomer has all our registrations. @throws as `sendCopies`. */
+export async function sendOwnShare(route: Route, holdings: Holdings, deps: OwnShareDeps): Promise<void> {
+  const { registrations } = deps.contacts;
+  const idsToHandOff: ContactId[] = [];
+  function* contactsToAnnounce(): Iterable<EncodedContact> {
+    for (const id of [...registrations.ids()]) {
+      const contact = registrations.get(id);
+      if (contact !== undefined && mayAnnounce(contact, deps)) yield contact;
+      else idsToHandOff.push(id);
+    }
+  }
+  function* copiesToHandOff(): Iterable<HandedOver> {
+    for (const id of idsToHandOff) {
+      const copy = deps.contacts.ownCopy(id);
+      if (copy !== undefined) yield* holdings.toSend(copy);
+    }
+  }
+  for (const frame of framesOf(contactsToAnnounce())) {
+    // A frame is begun before the previous one is sent, so a contact may have been withdrawn or replaced since.
+    const current = frame.filter((contact) => registrations.get(contact.id) === contact);
+    if (!(await announce(current, route, deps))) idsToHandOff.push(...current.map(({ id }) => id));
+  }
+  await sendCopies(copiesToHandOff(), route, deps.alarms);
+}
+
+/** A holder refuses a signed version that it has already seen, and an id with several hosts would only bring conflicts. */
+function mayAnnounce({ id, isLarge }: EncodedContact, { contacts, admission }: OwnShareDeps): boolean {
+  return !isLarge && !admission?.appliesTo(id) && contacts.copiesOf(id).length === 1;
+}
+
+/** Resolves to false if the contacts must be handed off instead. */
+async function announce(
+  announced: readonly EncodedContact[],
+  { to, request }: Route,
+  { registrar }: OwnShareDeps,
+): Promise<boolean> {
+  try {
+    const response = await request({ target: { id: to.idBytes }, exactWillDo: true, announced });
+    // A node that is back from a partition may know other hosts of our ids. A republish settles that with all holders.
+    const conflictingIds = new Set(response.conflicts.map(({ id }) => id));
+    for (const [index, { id }] of announced.entries())
+      if (conflictingIds.has(id) || response.takenOver?.includes(index)) registrar.triggers.onChallenged(id);
+    return !response.deferred && !response.dialBackFailed;
+  } catch (error) {
+    if (isContactRefused(error)) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,52 @@
+// Why a node no longer owns an id: the reasons of a claim's `lost` signal, and what the operator is told.
+
+import type { Reporter } from '../../../../base/conditions.js';
+import { DisgoverError } from '../../../../base/errors.js';
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import { logFieldsOf } from '../../../../base/id/name.js';
+
+const MESSAGES = {
+  taken: 'another host has the id',
+  unregistered: 'the id is unregistered',
+  cutOff:
+    'this node has been cut off from half of its closest nodes for the time of the lease: check them and the network',
+  noQuorum:
+    'fewer nodes than `quorum` have responded for the time of the lease: start more nodes, or check the network',
+  noPledges:
+    'fewer nodes than `quorum` have pledged the name for the time of the lease: see their logs, and check the network',
+  noRelay:
+    'this client-only node has been cut off from its relays for the time of the lease: check them and the network',
+  paused: 'the lease has expired while this process was paused: find what has blocked it, or raise leaseMs',
+  slept: 'the machine has slept, or its clock has jumped ahead, for the rest of the lease',
+} as const;
+
+export type LossCause = keyof typeof MESSAGES;
+
+export class Losses {
+  readonly #reports: Reporter;
+  // One shared signal and error for each cause, because a million ownerships can end at once.
+  readonly #signals: Partial<Record<LossCause, AbortSignal>> = {};
+
+  constructor(reports: Reporter) {
+    this.#reports = reports;
+  }
+
+  abortedSignal(cause: LossCause): AbortSignal {
+    this.#signals[cause] ??= AbortSignal.abort(new DisgoverError('CLAIM_LOST', MESSAGES[cause]));
+    return this.#signals[cause];
+  }
+
+  /** Reports the end of a claim, unless the application has ended it. */
+  report(id: ContactId, cause: LossCause): void {
+    if (cause === 'unregistered') return;
+    this.#reports.record('claimLost', cause, () => logFieldsOf(id));
+    this.#reports.raise({
+      name: 'claimLost',
+      key: cause,
+      warning: this.abortedSignal(cause).reason,
+      get fields() {
+        return { ...logFieldsOf(id), reason: cause };
+      },
+    });
+  }
+}

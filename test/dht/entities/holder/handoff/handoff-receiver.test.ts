@@ -1,0 +1,136 @@
+import { expect } from 'chai';
+import { limits } from '../../../../../src/base/limits.js';
+import { Alarms } from '../../../../../src/base/runtime/alarms.js';
+import type { EncodedContact } from '../../../../../src/base/wire/contact-codec.js';
+import type { HandedOver } from '../../../../../src/base/wire/messages.js';
+import { SILENT } from '../../../../../src/dht/entities/confirm/questions.js';
+import type { Confirmation, HostCopy } from '../../../../../src/dht/entities/contacts/copy.js';
+import { HandoffReceiver } from '../../../../../src/dht/entities/holder/handoff/handoff-receiver.js';
+import { VirtualRuntime } from '../../../../../src/testing/virtual-runtime.js';
+import { encodedNodeOf, encodedOf } from '../../../../support/contacts.js';
+
+const MINUTE = 60_000;
+const host = encodedNodeOf('host');
+
+/** Contacts of entities at that host. */
+const hostedAt = ({ id, contact: { transport } }: EncodedContact, count: number): HandedOver[] =>
+  Array.from({ length: count }, (_, i) => ({
+    contact: encodedOf(`entity-${i} of ${id}`, { transport }),
+    ttlSeconds: 3_000,
+  }));
+
+describe('HandoffReceiver', () => {
+  /** `answer`: what the host says to each question, in their order. */
+  const world = (
+    answer: (question: number, copy: HostCopy) => Confirmation,
+    heldBytes?: number,
+    deps = {},
+  ) => {
+    const runtime = new VirtualRuntime({ seed: 1 });
+    const asked: { readonly at: number }[] = [];
+    const held: { readonly contact: EncodedContact; readonly ttlMs: number }[] = [];
+    const receiver = new HandoffReceiver({
+      now: () => runtime.now(),
+      alarms: new Alarms(runtime),
+      heldBytes,
+      isWanted: () => true,
+      askHost: async (copy) => answer(asked.push({ at: runtime.now() }), copy),
+      askHostWithin: async () => SILENT,
+      store: ({ contact, expiresAt }) => held.push({ contact, ttlMs: expiresAt - runtime.now() }),
+      ...deps,
+    });
+    return { runtime, asked, held, receiver };
+  };
+  const all = (_question: number, copy: HostCopy): Confirmation => ({ type: 'confirmed', copy });
+
+  it('asks a host of many contacts about all of them at once', async () => {
+    const { runtime, asked, held, receiver } = world(all);
+    receiver.enqueue(hostedAt(host, 1_000));
+    await runtime.advance(MINUTE);
+    expect(held).to.have.length(1_000);
+    expect(new Set(asked.map(({ at }) => at)).size).to.equal(1);
+  });
+
+  it('asks a host that does not answer again, and then holds the contact for what is left of its time', async () => {
+    const { runtime, held, receiver } = world((question, copy) =>
+      question < 3 ? SILENT : all(question, copy),
+    );
+    receiver.enqueue(hostedAt(host, 1));
+    await runtime.advance(MINUTE);
+    // The pauses are of 5 and 10 seconds.
+    expect(held).to.have.length(1);
+    expect(held[0]?.ttlMs).to.be.closeTo(2_985_000, 2_000);
+  });
+
+  const claims = hostedAt(host, 1).map((copy) => ({
+    ...copy,
+    origin: { stamp: 1, host: host.id, leaseMs: 5_000 },
+  }));
+
+  it('ignores a claim that arrives after the goodbye of its host', () => {
+    const { receiver } = world(() => SILENT, undefined, { hasJustLeft: (id: string) => id === host.id });
+    receiver.enqueue(claims);
+    expect(receiver.size).to.equal(0);
+  });
+
+  it('asks only a stranger about its claims at once while joining', () => {
+    const questions = [true, false].map((isStranger) => {
+      const { receiver, asked } = world(all, undefined, {
+        isJoining: () => true,
+        isStranger: () => isStranger,
+      });
+      receiver.enqueue(claims);
+      return asked.length;
+    });
+    expect(questions).to.deep.equal([1, 0]);
+  });
+
+  it('gives up a host that never answers', async () => {
+    const { runtime, asked, receiver } = world(() => SILENT);
+    receiver.enqueue(hostedAt(host, 1));
+    await runtime.advance(10 * MINUTE);
+    expect(asked).to.have.length(6);
+    expect(receiver.size).to.equal(0);
+  });
+
+  it('reports an absent host at each attempt, but not again for the finds that ask it in between', async () => {
+    let reports = 0;
+    const { runtime, receiver } = world(() => SILENT, undefined, { onHostAbsent: () => reports++ });
+    const [copy] = hostedAt(host, 1) as [HandedOver];
+    receiver.enqueue([copy]);
+    await runtime.advance(1_000);
+    for (let finds = 0; finds < 10; finds++) await receiver.confirmNow(copy.contact.id, 1_000);
+    expect(reports).to.equal(1);
+    await runtime.advance(10 * MINUTE);
+    expect(reports).to.equal(6);
+  });
+
+  it('drops the replicas of a host that it may not dial', async () => {
+    const { runtime, asked, receiver } = world(() => ({ type: 'trusted' }));
+    receiver.enqueue(hostedAt(host, 1));
+    await runtime.advance(MINUTE);
+    expect(asked).to.have.length(1);
+    expect(receiver.size).to.equal(0);
+  });
+
+  it('asks no more hosts in a second than it dials for others', async () => {
+    const { runtime, asked, receiver } = world(all);
+    for (let i = 0; i < 100; i++) receiver.enqueue(hostedAt(encodedNodeOf(`host-${i}`), 1));
+    await runtime.advance(MINUTE);
+    expect(asked).to.have.length(100);
+    const inOneSecond = asked.map(
+      ({ at }) => asked.filter((other) => other.at >= at && other.at < at + 1_000).length,
+    );
+    expect(Math.max(...inOneSecond)).to.be.at.most(2 * limits.verificationsPerSecond);
+  });
+
+  for (const times of [1, 2])
+    it(`keeps no more than it has room for, with ${times} times the default heldBytes`, async () => {
+      const { receiver } = world(() => SILENT, times * limits.heldBytes);
+      const hosts = Array.from({ length: 45 }, (_, i) => encodedNodeOf(`host-${i}`));
+      const taken = hosts.filter((one) => receiver.enqueue(hostedAt(one, 1_000)));
+      expect(receiver.size).to.equal(1_000 * taken.length);
+      const most = (times * limits.handedBytes) / limits.heldEntryOverheadBytes;
+      expect(receiver.size).to.be.within(most / 2, most);
+    });
+});
