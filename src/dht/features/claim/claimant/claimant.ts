@@ -7,8 +7,9 @@ import { Contest } from './contest.js';
 import { claimOfSetError } from './owner-search.js';
 import { ProbedHosts } from './probed-hosts.js';
 import { Turn } from './turn.js';
+import { claimWhenFree } from './waiting-claim.js';
 
-const parts = { Ballots, Contest, Marks, Ownerships, ProbedHosts, Turn, claimOfSetError };
+const parts = { Ballots, Contest, Marks, Ownerships, ProbedHosts, Turn, claimOfSetError, claimWhenFree };
 
 export function loadClaimant(): typeof parts | Promise<typeof parts> {
   return parts;
