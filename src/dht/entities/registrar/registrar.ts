@@ -125,7 +125,7 @@ export class Registrar {
       runtime,
       alarms,
       elapsed: node.elapsed,
-      // `Engine` creates the handoff later.
+      // `serve` creates the handoff later.
       get ownShares() {
         return node.handoff?.shareSender;
       },

@@ -5,7 +5,7 @@ import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 
 const CHECK_MS = 250;
 /** This long without a check shows a pause. */
-const PAUSE_MS = 1_000;
+const MAX_GAP_MS = 1_000;
 
 export class PauseDetector {
   readonly #alarms: Pick<Alarms, 'after'>;
@@ -23,7 +23,7 @@ export class PauseDetector {
 
   /** Reads the clock too, because input is handled before the alarms after a pause. */
   get wasPaused(): boolean {
-    return this.#wasPaused || this.#clock.now() - this.#checkedAt >= PAUSE_MS;
+    return this.#wasPaused || this.#clock.now() - this.#checkedAt >= MAX_GAP_MS;
   }
 
   stop(): void {

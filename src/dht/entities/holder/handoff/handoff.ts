@@ -57,7 +57,7 @@ import { ShareSender, type ShareSenderDeps } from './share-sender.js';
  */
 const SMALL_TABLE = 3 * NEIGHBOURS_TO_NOTIFY;
 
-/** Some of these are still undefined while `Handoff` is constructed, because `Engine` creates them later. */
+/** Some of these are still undefined while `Handoff` is constructed, because `serve` creates them later. */
 export interface HandoffDeps
   extends ReconcilerDeps,
     SetCompletionDeps,
