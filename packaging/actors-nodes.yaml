@@ -66,7 +66,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: agent
-          image: disgover:0.8.0
+          image: disgover:0.9.0
           args:
             # A new pod has a new address. Peers know it by its key, and seeds are resolved at each connection.
             - --listen=tcp://$(POD_IP):6742
