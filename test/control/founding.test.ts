@@ -1,5 +1,5 @@
 // Controllers that start together must found one control plane.
-// `npm run bench -- control --runs founding` tries a thousand seeds.
+// `npm run long -- control --runs founding` tries a thousand seeds.
 
 import { expect } from 'chai';
 import { DisgoverError } from '../../src/base/errors.js';

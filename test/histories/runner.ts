@@ -74,6 +74,6 @@ export async function explain(family: Family, history: History, kind: string): P
   return [
     titleOf(history),
     ...story.slice(0, story.indexOf(failures.get(kind) as string) + 1),
-    `npm run bench -- histories --family ${family.name} --seed ${history.seed} --seeds 1 --only ${only} --trace`,
+    `npm run long -- histories --family ${family.name} --seed ${history.seed} --seeds 1 --only ${only} --trace`,
   ].join('\n');
 }

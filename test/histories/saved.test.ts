@@ -18,7 +18,7 @@ describe('a saved history agrees with its model', function () {
       const { failures, story } = await run(families[saved.family], saved.history);
       if (failures.size > 0)
         expect.fail(
-          `${story.join('\n')}\nnpm run bench -- histories --replay test/histories/saved/${name} --trace`,
+          `${story.join('\n')}\nnpm run long -- histories --replay test/histories/saved/${name} --trace`,
         );
     });
   }

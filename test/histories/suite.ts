@@ -1,4 +1,4 @@
-// The tests of each family. `npm run bench -- histories` runs thousands of seeds.
+// The tests of each family. `npm run long -- histories` runs thousands of seeds.
 
 import { expect } from 'chai';
 import { seed as first } from '../support/seed.js';

@@ -1,6 +1,6 @@
 // @slow
 // Controllers in processes of their own, while leaders and servers fail.
-// `npm run bench -- control` repeats these faults for longer, and times the recovery.
+// `npm run long -- control` repeats these faults for longer, and times the recovery.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';

@@ -1,5 +1,5 @@
 // @slow
-// An agent whose process is killed while clients write. `npm run bench -- agent --what kills` does it a hundred times.
+// An agent whose process is killed while clients write. `npm run long -- agent --what kills` does it a hundred times.
 
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
