@@ -1,7 +1,8 @@
 // A whole Kademlia node. It joins, keeps its routing table, looks up keys, and answers PING and FIND-NODE. It stores nothing.
 //
 //     const node = new Kademlia(resolveOptions({ transport, seeds }));
-//     await node.start();
+//     await node.listen();
+//     await node.bootstrap.start();
 //     await node.lookupRunner.run({ target: { key } }, {}, visit);
 //
 // `Entities` extends this class, and `Engine` extends that. Each creates the parts of its floor, and passes itself to them as
@@ -13,7 +14,7 @@ import { areDifferentArbiters } from '../../base/arbiter/described.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
-import { type Abortable, abortable } from '../../base/runtime/abort.js';
+import type { Abortable } from '../../base/runtime/abort.js';
 import { Alarms } from '../../base/runtime/alarms.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Hello, Nodes, Ping, Pong } from '../../base/wire/messages.js';
@@ -141,12 +142,7 @@ export class Kademlia extends WithOptions implements ClientEvents, RoutingEvents
     return contact.hasId(id) ? { type: 'pong', requestId, contact } : { type: 'pong', requestId };
   }
 
-  /** Listens, and joins through the seeds. @throws the errors of the transports; the signal's reason. */
-  async start(signal?: Abortable): Promise<void> {
-    await abortable(this.listen(), signal);
-    await this.bootstrap.start(signal);
-  }
-
+  /** Listens on every transport. `bootstrap.start` then joins through the seeds. @throws the errors of the transports. */
   async listen(): Promise<void> {
     const infos: TransportInfo[] = [];
     for (const transport of this.options.transports) {

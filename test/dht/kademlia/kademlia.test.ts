@@ -18,7 +18,8 @@ function withNodes(tell: (nodes: Kademlia[], runtime: VirtualRuntime) => Promise
       const transport = memory({ network, host: `node-${i}` });
       const seeds = nodes.slice(0, 1).map(({ self }) => self.contact.contact);
       const node = new Kademlia(resolveOptions({ runtime, transport, seeds, k: 4 }));
-      await node.start();
+      await node.listen();
+      await node.bootstrap.start();
       nodes.push(node);
     }
     await runtime.sleep(10_000);
