@@ -1,4 +1,4 @@
-// The parts above Kademlia that only a listening node has: it holds replicas, votes, serves watchers and relays for others. A web
+// The parts that only a listening node has: besides those of Kademlia, it holds replicas, votes, serves watchers and relays for others. A web
 // page seldom listens, so it loads this file only if it does (`serving.browser.ts`).
 
 import { Handoff, type HandoffDeps } from '../dht/entities/holder/handoff/handoff.js';
@@ -14,7 +14,8 @@ import { TakeoverVotes, type TakeoverVotesDeps } from '../dht/features/claim/vot
 import { RelayService, type RelayServiceDeps } from '../dht/features/relay-service/relay-service.js';
 import { Watchers, type WatchersDeps } from '../dht/features/watch/watchers.js';
 import type { ReplicaHooks } from '../dht/kademlia/hooks.js';
-import type { ListeningParts } from '../dht/kademlia/listening.js';
+import type { Kademlia } from '../dht/kademlia/kademlia.js';
+import { addListeningParts, type ListeningParts } from '../dht/kademlia/listening.js';
 import { answerFindNode, type FindNodeDeps } from '../dht/requests/find-node.js';
 import type { ReceiveDeps } from '../net/rpc/receive.js';
 
@@ -43,9 +44,10 @@ type AllDeps = HolderDeps &
   LedgerDeps & { readonly groupTerms: GroupTerms | undefined; readonly formerOwners: FormerOwners };
 
 /** Adds the parts to the engine. They read each other from it, so a constructor may use only earlier ones. */
-export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
+export async function serve(client: Kademlia & Omit<AllDeps, keyof ServingParts>): Promise<void> {
   const engine = client as typeof client & ServingParts;
   reportEvictions(engine.contacts, engine.reports);
+  void addListeningParts(engine);
   engine.takeoverVotes = new TakeoverVotes(engine);
   engine.reservations = new Reservations(engine);
   engine.holder = new Holder(engine);

@@ -1,13 +1,15 @@
 // A whole Kademlia node. It joins, keeps its routing table, looks up keys, and answers PING and FIND-NODE. It stores nothing.
 //
-//     const node = new Kademlia(resolveOptions({ transport, seeds }));
+//     const node = new Kademlia(resolveOptions({ transport, seeds })); // from ../options.ts
 //     await node.listen();
 //     await node.bootstrap.start();
-//     await node.lookupRunner.run({ target: { key } }, {}, visit);
+//     await node.lookupRunner.run({ target: { key } }, {}, (step) => hasFoundEnough(step));
 //
-// `Entities` extends this class, and `Engine` extends that. Each creates the parts of its floor, and passes itself to them as
-// their `deps`, so the compiler keeps a part from naming a higher floor. A part's constructor may use only earlier parts, and
-// must not cause an event, because the higher floors do not exist yet.
+// Requests arrive through `session-host.ts` at `answerPing` and `answerFindNode`. The routing table calls `onTick` once a minute.
+//
+// This class is the lowest of three layers, called floors: `Entities` extends it, and `Engine` extends that. Each creates the
+// parts of its floor, and passes itself to them as their `deps`, so the compiler keeps a part from naming a higher floor. A
+// part's constructor may use only earlier parts, and must not cause an event, because the higher floors do not exist yet.
 
 import { addListeningParts } from '#listening';
 import { areDifferentArbiters } from '../../base/arbiter/described.js';
@@ -127,9 +129,10 @@ export class Kademlia extends WithOptions implements ClientEvents, RoutingEvents
   reachability: Reachability | undefined;
   lostLinks: LostLinks | undefined;
   merger: Merger | undefined;
+  /** Set only by the floor above, which stores replicas. */
   replicaHooks: ReplicaHooks | undefined;
 
-  /** Nobody asks a node without an address. `serve` replaces this with the answer in `find-node.ts`. */
+  /** Nobody asks a node without an address. `serve` replaces this with the answer in `./find-node.ts`. */
   answerFindNode: ReceiveDeps['answerFindNode'] = ({ requestId }) => ({
     type: 'nodes',
     requestId,
@@ -153,11 +156,15 @@ export class Kademlia extends WithOptions implements ClientEvents, RoutingEvents
     if (infos.length > 0) await this.serve();
     for (const info of infos) this.pool.rememberOwn(info);
     this.self.setAddresses(infos);
+    this.onAddressesKnown();
   }
 
-  protected serve(): Promise<void> {
+  /** Adds the parts of a listening node, in `listening.ts`. The import `#listening` lets a page load them only now. */
+  protected serve(): void | Promise<void> {
     return addListeningParts(this);
   }
+
+  protected onAddressesKnown(): void {}
 
   /**
    * Sends FIND-NODE to `contact`. `toldBy` named that contact, and is blamed if it is invalid.

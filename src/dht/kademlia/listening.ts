@@ -19,7 +19,8 @@ export interface ListeningParts {
   merger: Merger;
 }
 
-export async function addListeningParts(client: Kademlia): Promise<void> {
+/** Only the version for pages returns a promise. */
+export function addListeningParts(client: Kademlia): void | Promise<void> {
   const node = client as Kademlia & ListeningParts;
   node.joiners = new Joiners(node);
   node.ownPort = new OwnPort(node);

@@ -4,8 +4,8 @@
 // owner must be replaced, but it looks exactly like an owner behind a network partition.
 //
 // Steps:
-// 1. The claimant runs a ballot: it asks the id's holders, the voters, to reserve the id (`ballot.ts`,
-//    `reservations.ts`).
+// 1. The claimant runs a ballot: it asks the id's holders, the voters, to reserve the id (`claimant/majority-ballot.ts`,
+//    `voter/reservations.ts`).
 // 2. If a voter already has a copy, the claimant finds the owner. An owner that responds keeps the id.
 // 3. An unresponsive owner is probed (`probed-hosts.ts`) for `deadAfterMs` or for its lease, whichever is
 //    longer. The next ballot then tells the voters to ignore that owner's copy. This is a takeover.
@@ -18,9 +18,9 @@
 // behind. Leases and waits do not use stamps: each node measures them on its own monotonic clock. An owner
 // adds the sleeps of its machine to that (`ElapsedClock`).
 //
-// With the option `maxLeaseMs`, the winner of step 4 needs pledges, and `pledges/rules.ts` proves that it is the only owner.
+// With `quorum` and `maxLeaseMs`, the winner of step 4 needs pledges, and `pledges/rules.ts` proves that it is the only owner.
 // Step 3 then only waits for the owner's pledges to end (`pledges/pledge-wait.ts`). The rest of this note is about claims
-// without that option, which are best effort.
+// without `maxLeaseMs`, which are best effort.
 //
 // Invariant: deploys, scaling and crashes never give an id two running owners, as long as one of its holders
 // survives. Neither does a partition, if the owner has a lease, the group has at most k nodes, and the
