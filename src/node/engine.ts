@@ -39,7 +39,7 @@ export class Engine extends Entities {
   books: ProvingParts['books'];
   readonly blockingCopies: BlockingCopies = new BlockingCopies(this);
   readonly formerOwners: FormerOwners = new FormerOwners(this);
-  /** Decides who owns an id. */
+  /** Runs `claim`, which registers an id only if no running host has it. */
   readonly claims: Claims = new Claims(this);
   readonly watches: Watches = new Watches(this);
   readonly claimHooks: ClaimHooks = this.claims;

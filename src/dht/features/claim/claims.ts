@@ -25,7 +25,8 @@
 // Invariant: deploys, scaling and crashes never give an id two running owners, as long as one of its holders
 // survives. Neither does a partition, if the owner has a lease, the group has at most k nodes, and the
 // partition drops packets and heals within times.silentNodeMs (30 s). With the option `quorum`, a partition may be
-// of any size, kind and length (`claim/group/group-size.ts`), unless other faults come with it. Those are not covered; see the last list.
+// of any size, kind and length (`claim/group/group-size.ts`). The last list has the faults that are not covered,
+// also with `quorum`.
 //
 // Why two claims cannot both win:
 // - Concurrent claims: a voter reserves an id for one process at a time, and a single refusal fails a ballot.
