@@ -22,7 +22,7 @@ export interface LocalView {
   unregister(id: ContactId): Promise<boolean>;
   /** Like `register` at a strict node, but a doubtful field of the contact only causes a warning. */
   registerStrictly(contact: ContactInput, options: WriteOptions): Promise<Contact>;
-  /** The other hosts' contacts that the node holds. Simulations check that a stored write is among them. */
+  /** The other hosts' contacts that the node would serve if they exited. Simulations check that a stored write is among them. */
   replicasOf(id: ContactId): readonly Contact[];
   /** The best contact that the node holds or has cached. Its host may have ended it. */
   knownContact(id: ContactId): Contact | undefined;

@@ -36,6 +36,7 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
   TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
   SET_FULL: 'its set is full, so finds lack elements of this host; split it among several names',
+  BAD_CONTACT: 'it is invalid there, such as an array in a set that is an object',
   GUEST: 'its cluster has a control plane, which has not admitted this node',
   NOT_ADMITTED: 'the hook `arbiterAdmission` there does not admit it',
   ID_KEY_MISMATCH: 'the id belongs to another key',

@@ -24,7 +24,7 @@ export function localViewOfEngine(engine: Engine): LocalView {
     replicasOf: (id) =>
       contacts.held
         .copiesOf(id)
-        .filter(isHostCopy)
+        .filter((copy) => isHostCopy(copy) && copy.status !== 'unconfirmed')
         .map((copy) => copy.contact.contact),
     knownContact: (id) => contacts.bestKnown(id)?.contact,
     isHolder: (id) =>

@@ -65,7 +65,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     merger: { onFindNode: nothing },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
-    contacts: { held: { hostCountOf: () => 1, isDeclined } as never },
+    contacts: { held: { hostCountOf: () => 1, isDeclined, isUnconfirmed: no } as never },
     registrar: { confirmsDigest: no, winners: { contactForPing: hosted } as never, answerAbout },
     relayService: {
       hosts: { sessionOf: nothing, ping: passOn } as never,

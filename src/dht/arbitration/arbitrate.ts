@@ -186,6 +186,13 @@ export class Arbitration {
     return this.#stateFor(part.id).arbiter.mismatchOf?.(set.contact, part.contact);
   }
 
+  /** Why the set `merged` drops elements of one host's `part`, if it does. Both must parse. */
+  whyDropped(merged: EncodedContact, part: EncodedContact): 'SET_FULL' | 'BAD_CONTACT' | undefined {
+    if (this.hasNoRoomFor(merged, part)) return 'SET_FULL';
+    const hasLosingForm = this.mismatchOf(merged, part) && this.mismatchOf(this.decide(merged, part), part);
+    return hasLosingForm ? 'BAD_CONTACT' : undefined;
+  }
+
   /** Whether two sets are too large together, and the arbiter has no rule of its own for dropping elements. */
   areTooLargeToMerge(a: EncodedContact, b: EncodedContact): boolean {
     const hasLimits = this.#stateFor(a.id).arbiter.countDropped !== undefined;

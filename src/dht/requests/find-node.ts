@@ -92,6 +92,8 @@ function nodesOf(
   const takenOver = indexesOf(announced, (contact) => holder.isTakenOver(contact, session, request));
   const dialBackFailed = holder.hasDialBackFailed(session) || deps.portChecks.isUnreached(request, session);
   const isVerifying = announced.length > 0 && holder.isDialingBack(session);
+  // Such a copy would end with its host's process, so it earns no receipt. The host's next announce confirms it.
+  const isInDoubt = announced.some((contact) => contacts.held.isUnconfirmed(contact));
   const notHeld =
     isVerifying || dialBackFailed
       ? []
@@ -116,7 +118,7 @@ function nodesOf(
     ...(exact && { exact: { contact: exact.contact, ttlSeconds: secondsOf(exact) }, copy: exact.facts }),
     ...(knowsOutOfReach && { knowsOutOfReach }),
     ...(dialBackFailed && { dialBackFailed }),
-    ...((deferred || isVerifying) && { deferred: true }),
+    ...((deferred || isVerifying || isInDoubt) && { deferred: true }),
     ...(declined.length > 0 && { declined }),
     ...(setFull && { setFull }),
     ...(notHeld.length > 0 && { notHeld }),

@@ -144,6 +144,109 @@ describe('a write at a strict node', () => {
     }),
   );
 
+  context('whose host exits without a withdrawal', () => {
+    const all = () => gSet({ path: 'jobs' });
+    const add = (host: Disgover, job: string, timeoutMs = 60_000) =>
+      host.register({ name, data: { jobs: [job] } }, { timeoutMs });
+    const pauseHolders = (group: SimulatedGroup) => [0, 1, 2].map((i) => group.pause(`node-${i}`));
+
+    for (const pauseMs of [5_000, 11_000, 15_500, 25_000])
+      it(
+        `is found if it has resolved after all holders were paused for ${pauseMs} ms${pauseMs === 11_000 ? '' : ' @slow'}`,
+        withHost({ size: 3, all }, async (host, reader, group) => {
+          for (const resume of pauseHolders(group)) void group.runtime.sleep(pauseMs).then(resume);
+          await add(host, 'a');
+          await group.take(host).close({ withdraw: false });
+          expect(await dataAt(reader)).to.deep.equal({ jobs: ['a'] });
+        }),
+      );
+
+    it(
+      'is found if paused holders have read the next write, which the host could not repeat',
+      withHost({ size: 3, all }, async (host, reader, group) => {
+        await host.register({ name, data: { version: 1 } });
+        const resumes = pauseHolders(group);
+        const update = host.register({ name, data: { version: 2 } }, { timeoutMs: 100 });
+        expect(await outcomeOf(update)).to.equal('ERR_UNCONFIRMED');
+        group.pause(host);
+        await group.runtime.sleep(20_000);
+        for (const resume of resumes) resume();
+        await group.runtime.sleep(1_000);
+        group.kill(host);
+        expect(await dataAt(reader)).to.have.property('version');
+      }),
+    );
+
+    for (const afterMs of [0, 5_000, 12_000, 40_000])
+      it(
+        `is reported once if the host closes ${afterMs} ms after the call has timed out`,
+        withHost({ size: 3, all }, async (host, _, group) => {
+          const codes: string[] = [];
+          host.on('registrationRefused', ({ code }) => codes.push(code));
+          pauseHolders(group);
+          expect(await outcomeOf(add(host, 'a', 100))).to.equal('ERR_UNCONFIRMED');
+          await group.runtime.sleep(afterMs);
+          await group.take(host).close({ withdraw: false });
+          expect(codes).to.deep.equal(['UNCONFIRMED']);
+        }),
+      );
+
+    it(
+      'is found if it repeats what an earlier process at the address has withdrawn',
+      withHost({ size: 3, all }, async (host, reader, group) => {
+        await add(host, 'a');
+        await group.take(host).close();
+        await add(await group.start('host', ['node-0'], { strict: true }), 'a');
+        group.kill('host');
+        expect(await dataAt(reader)).to.deep.equal({ jobs: ['a'] });
+      }),
+    );
+  });
+
+  for (const isCluster of [false, true])
+    context(`to a set with leases${isCluster ? ', in a cluster' : ''}`, () => {
+      const inForms = (story: (host: Disgover, other: Disgover, group: SimulatedGroup) => Promise<void>) =>
+        withHost({ all: () => gSet({ path: 'jobs', leases: true }) }, async (host, other, group) => {
+          for (const node of isCluster ? group.all : []) await joinCluster(node);
+          await group.runtime.sleep(5_000);
+          await story(host, other, group);
+        });
+      const put = (node: Disgover, jobs: object) => outcomeOf(node.register({ name, data: { jobs } }));
+
+      it(
+        'is refused if it is an array, and the set an object',
+        inForms(async (host, other) => {
+          await put(other, { a: 1 });
+          expect(await put(host, ['b'])).to.equal('ERR_BAD_CONTACT');
+          expect(await put(host, { b: 1 })).to.equal('resolved');
+          expect(await dataAt(other)).to.deep.equal({ jobs: { a: 1, b: 1 } });
+        }),
+      );
+
+      it(
+        'replaces an array with an object, and the host of the array is told',
+        inForms(async (host, other, group) => {
+          const codes: string[] = [];
+          other.on('registrationRefused', ({ code }) => codes.push(code));
+          await put(other, ['a']);
+          expect(await put(host, { b: 1 })).to.equal('resolved');
+          await group.runtime.sleep(5_000);
+          expect(codes).to.include('BAD_CONTACT');
+        }),
+      );
+
+      it(
+        'changes the form if it comes from the only host',
+        inForms(async (host, other, group) => {
+          for (const jobs of [{ a: 1 }, ['a'], { a: 2 }]) {
+            expect(await put(host, jobs)).to.equal('resolved');
+            await group.runtime.sleep(3_000);
+            expect(await dataAt(other)).to.deep.equal({ jobs });
+          }
+        }),
+      );
+    });
+
   it(
     'has a replica when it was sent in bulk, although all of its holders have crashed',
     withHost({ size: 24, all: () => ({ replicas: 2 }) }, async (host, _, group) => {

@@ -122,6 +122,14 @@ export class HeldContacts {
     return this.copiesOf(contact.id).some((copy) => equalBytes(copy.contact.bytes, contact.bytes));
   }
 
+  /** Whether the contact is stored, but served only if its host confirms it. */
+  isUnconfirmed({ id, bytes }: EncodedContact): boolean {
+    return someInList(
+      this.#listsById.get(id),
+      (entry) => entry.status === 'unconfirmed' && equalBytes(entry.bytes, bytes),
+    );
+  }
+
   /** Whether there is no room for the contact, because the store is full or its id has too many hosts. */
   isDeclined(contact: EncodedContact): boolean {
     // An id's copies form a linked list, with one copy per host.
@@ -337,9 +345,8 @@ function contactOf({ bytes, merge }: PackedCopy): EncodedContact {
   return merge === 'large' ? EncodedContact.ofLargeSet(bytes) : EncodedContact.ofBytes(bytes);
 }
 
-function someInList(head: PackedCopy, matches: (entry: PackedCopy) => boolean): boolean {
-  for (let entry: PackedCopy | undefined = head; entry !== undefined; entry = entry.next)
-    if (matches(entry)) return true;
+function someInList(head: PackedCopy | undefined, matches: (entry: PackedCopy) => boolean): boolean {
+  for (let entry = head; entry !== undefined; entry = entry.next) if (matches(entry)) return true;
   return false;
 }
 

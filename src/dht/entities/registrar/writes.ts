@@ -90,6 +90,8 @@ export class Write {
 }
 
 export class Writes {
+  /** The calls that continue after their timeout. One that is still reading its set has made no write yet. */
+  readonly timedOutCalls = new LazyMap<{ readonly unconfirmedContact: EncodedContact | undefined }, true>();
   readonly #deps: RegistrarDeps;
   readonly #actions: WriteActions;
   // At most one entry for each running call, registration or pending withdrawal.
@@ -257,10 +259,11 @@ export class Writes {
   /** Reports the unconfirmed contacts that were meant to outlast this node. */
   close(withdrawsAll: boolean): void {
     const { contacts, arbitration, reports, self } = this.#deps;
-    if (this.#overdue.size === 0 || isWholeGroup(this.#deps)) return;
-    for (const id of this.#overdue.keys()) {
-      const contact = contacts.registrations.get(id);
-      if (contact === undefined) continue;
+    const unconfirmed = new Map([...this.#overdue.keys()].map((id) => [id, contacts.registrations.get(id)]));
+    for (const { unconfirmedContact: contact } of this.timedOutCalls.keys())
+      if (contact !== undefined) unconfirmed.set(contact.id, contact);
+    for (const [id, contact] of unconfirmed) {
+      if (contact === undefined || isWholeGroup(this.#deps)) continue;
       const mayBeAddition = arbitration.mayBeSet(contact) && !arbitration.isLeasedSet(contact);
       const detail = 'this node closes, and no other has confirmed it';
       if (mayBeAddition || !withdrawsAll)
@@ -336,7 +339,7 @@ function isRefusal(verdict: HolderVerdict): verdict is FaultCode {
 }
 
 function textOf(obstacle: HolderVerdict | undefined): string {
-  if (obstacle === 'deferred') return "the holders are still verifying this node's address";
+  if (obstacle === 'deferred') return 'the holders are still verifying it';
   return obstacle !== undefined && isRefusal(obstacle)
     ? `a holder responds with ${obstacle}: ${adviceFor(obstacle)}`
     : 'no holder has responded';

@@ -8,6 +8,7 @@ import type { ContactId } from '../../../../base/id/contact-id.js';
 import { limits } from '../../../../base/limits.js';
 import type { Alarm } from '../../../../base/runtime/alarms.js';
 import { backoffMs } from '../../../../base/runtime/backoff.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Write } from '../writes.js';
 import { Call, type CallDeps, type Outcome } from './call.js';
 
@@ -23,7 +24,6 @@ const MAX_PAUSE_MS = 1_000;
 export abstract class WriteCall<Result> extends Call<Result> {
   protected mode: WriteMode;
   protected write: Write | undefined;
-  protected hasTimedOut = false;
   #timeout: Alarm | undefined;
   #pauses = 0;
 
@@ -31,6 +31,15 @@ export abstract class WriteCall<Result> extends Call<Result> {
     super(deps, signal);
     this.mode = mode;
     if (mode === 'strict' && timeoutMs !== undefined) this.#startTimeout(timeoutMs);
+  }
+
+  protected get hasTimedOut(): boolean {
+    return this.deps.writes.timedOutCalls.has(this);
+  }
+
+  /** The contact that is lost if the node closes now. */
+  get unconfirmedContact(): EncodedContact | undefined {
+    return undefined;
   }
 
   /** @throws if the call's argument is invalid. */
@@ -64,6 +73,7 @@ export abstract class WriteCall<Result> extends Call<Result> {
     const { writes, calls } = this.deps;
     this.#timeout?.cancel();
     this.#endPause();
+    writes.timedOutCalls.delete(this);
     if (this.write !== undefined && outcome === 'succeeded' && calls.closeError === undefined)
       writes.warnUnlessStored(this.write);
     this.follow(undefined);
@@ -96,7 +106,7 @@ export abstract class WriteCall<Result> extends Call<Result> {
     if (write?.hasReceipt) writes.countReceipts(write.id);
     const outcome = write === undefined ? 'unconfirmed' : writes.outcomeOf(write);
     if (write !== undefined && outcome === 'refused') return this.onAbort(writes.errorOf(write.id, write));
-    this.hasTimedOut = true;
+    writes.timedOutCalls.set(this, true);
     this.mode = 'lenient';
     if (write !== undefined) writes.warnUnlessStored(write);
     this.settleEarly(() => {

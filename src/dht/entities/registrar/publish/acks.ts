@@ -14,7 +14,7 @@ export type AckLevel = 'enough' | 'few' | 'none';
 /**
  * What a holder has done with a contact that we sent.
  * - `passedOn`: the holder is closing, and forwards the contact to other nodes.
- * - `deferred`: the holder will store the contact only after it has verified our address.
+ * - `deferred`: the holder has yet to verify our address, or that the announce is not outdated.
  */
 export type Receipt = 'stored' | 'passedOn' | 'deferred';
 

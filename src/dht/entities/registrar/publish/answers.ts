@@ -210,13 +210,13 @@ export class Answers {
     return this.#recordConflict(ourContact, isMerge ? asMerge(copy) : copy, holder) === undefined;
   }
 
-  /** Returns a Refusal if the holder's copy is rejected. Reports a set that has no room for our elements. */
+  /** Returns a Refusal if the holder's copy is rejected. Reports a set that drops our elements. */
   #recordConflict(ourContact: EncodedContact, copy: Copy, holder: EncodedContact): Refusal | undefined {
     const { contacts, arbitration } = this.#deps;
     const refusal = contacts.recordConflict(copy, holder);
     this.#reportIfInvalid(refusal, holder);
-    if (refusal === undefined && arbitration.hasNoRoomFor(copy.contact, ourContact))
-      this.#onRefused(ourContact, holder, 'SET_FULL');
+    const code = refusal === undefined && arbitration.whyDropped(copy.contact, ourContact);
+    if (code) this.#onRefused(ourContact, holder, code);
     return refusal;
   }
 
