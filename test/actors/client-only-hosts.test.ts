@@ -68,7 +68,7 @@ describe('a client-only host of actors', () => {
   );
 
   it(
-    'gets its share of the actors, among more hosts than a relay names at once',
+    'gets its share of the actors, among more hosts than a relay names at once @slow',
     behindRelays(async (start, group) => {
       const gateway = await start('gateway', { maxActors: 0 });
       for (let i = 0; i < 30; i++) await start(`host-${i}`);
@@ -129,7 +129,7 @@ describe('a client-only host of actors', () => {
 
   for (const replicas of [20, 3])
     it(
-      `moves many actors to another relay in a few requests, with ${replicas} replicas`,
+      `moves many actors to another relay in a few requests, with ${replicas} replicas @slow`,
       behindRelays(
         async (start, group) => {
           for (let i = 3; i < 6; i++) await group.start(`node-${i}`, LISTENING);

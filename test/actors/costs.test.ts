@@ -6,7 +6,7 @@ describe('the frames of actors', () => {
     [5, 17, 12],
     [20, 80, 72],
   ] as const)
-    it(`are a vote and an announce at each of ${hosts} hosts, and far fewer in a burst${hosts > 5 ? ' @slow' : ''}`, async () => {
+    it(`are a vote and an announce at each of ${hosts} hosts, and far fewer in a burst @slow`, async () => {
       const frames = await framesOfActors(hosts);
       expect(frames.activation).to.be.at.most(ofActivation);
       expect(frames.activationInBurst).to.be.at.most(ofActivation / 4);

@@ -44,7 +44,7 @@ for (const listen of [true, false]) {
       await scenario(group);
     });
 
-  describe(`a new ${listen ? 'listening' : 'client-only'} host`, () => {
+  describe(`a new ${listen ? 'listening' : 'client-only'} host${listen ? '' : ' @slow'}`, () => {
     it(
       'is ready once one host has reached it, and then asks no more',
       besideTwo(async (group) => {
@@ -165,7 +165,7 @@ describe('a new host', () => {
     }));
 
   for (const listen of [true, false])
-    it(`finds a prober outside its routing table, if it is ${listen ? 'listening' : 'client-only'}`, () =>
+    it(`finds a prober outside its routing table, if it is ${listen ? 'listening' : 'client-only'} @slow`, () =>
       new SimulatedGroup(1, { k: 3, replicas: 3 }).run(async (group) => {
         await group.startMany(40);
         const node = await group.start('new', ['node-0'], { listen });

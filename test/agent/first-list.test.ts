@@ -50,7 +50,7 @@ const besideCluster = (tell: (site: Site) => Promise<void>) =>
 
 describe('two new agents beside a running cluster', () => {
   it(
-    'give no list if both have a wrong secret, even while one of the running agents restarts',
+    'give no list if both have a wrong secret, even while one of the running agents restarts @slow',
     besideCluster(async ({ machines: [, b, c, d], responses }) => {
       c.secret = d.secret = WRONG;
       await startAll(c, d);

@@ -62,7 +62,7 @@ describe('a set without leases in a cluster', () => {
     }));
 
   for (const count of [3, 10])
-    it(`stays whole for its only host while that is cut off from ${count - 1} others`, () =>
+    it(`stays whole for its only host while that is cut off from ${count - 1} others${count === 3 ? '' : ' @slow'}`, () =>
       new SimulatedGroup(1, { ...growOnly, replicas: 3 }).run(async (group) => {
         await group.startMany(count);
         for (const node of group.all) await joinCluster(node);
@@ -84,7 +84,7 @@ describe('a set without leases in a cluster', () => {
       expect(await group.msOf(group.get('node-0').find({ name: 'db' }))).to.equal(0);
     }));
 
-  it('never shrinks for watchers inside or outside the cluster while its last agent restarts', async () => {
+  it('never shrinks for watchers inside or outside the cluster while its last agent restarts @slow', async () => {
     const world = new AgentMachines(() => growOnly);
     await world.runtime.run(async () => {
       const [reader, stayer, leaver] = [await world.add(), await world.add(), await world.add('program')];

@@ -31,7 +31,7 @@ describe('a denial', () => {
         ['manual', MANUAL],
       ] as const)
         it(
-          `lasts until an approval if the store ${loss} ${how}, with ${joins} joins${how.includes('running') ? '' : ' @slow'}`,
+          `lasts until an approval if the store ${loss} ${how}, with ${joins} joins${loss === 'is lost' && how.includes('running') ? '' : ' @slow'}`,
           recovering(async (world) => {
             let control = await world.begin('abcx', options);
             const backup = loss === 'is restored' ? world.store.backup() : undefined;

@@ -29,7 +29,7 @@ describe('the exhaustive search of pledges', () => {
 describe('the exhaustive search of differing quorums', () => {
   for (const smaller of [1, 2, 3, 4])
     for (const larger of [smaller + 1, 20])
-      it(`finds a common node while the quorums are ${smaller} and ${larger}`, () => {
+      it(`finds a common node while the quorums are ${smaller} and ${larger}${smaller < 4 ? '' : ' @slow'}`, () => {
         const steps = searchQuorums(QUORUM_RULE, { smaller, larger });
         expect(steps, steps?.join('\n')).to.equal(undefined);
       });

@@ -115,7 +115,7 @@ describe('a set without leases in the list', () => {
   );
 
   it(
-    'neither ends nor shrinks while its only host is out of reach',
+    'neither ends nor shrinks while its only host is out of reach @slow',
     withParts(async ({ world, a, b, c, sleep }) => {
       const seen = await watch(c);
       await remove(b, 'pool');
@@ -206,7 +206,7 @@ describe('a set without leases in the list', () => {
   );
 
   it(
-    'does not shrink at an agent that is cut off',
+    'does not shrink at an agent that is cut off @slow',
     withParts(async ({ world, a, b, c, sleep }) => {
       const seen = await watch(a);
       const heal = world.partition([a], [b, c]);
@@ -242,7 +242,7 @@ describe('a set without leases in the list', () => {
     [100, 20],
   ] as const)
     it(
-      `costs ${expected} finds in 20 idle seconds if there are ${count}`,
+      `costs ${expected} finds in 20 idle seconds if there are ${count}${count === 0 ? '' : ' @slow'}`,
       story(
         async ({ a, c, sleep }) => {
           await put(a, 'db', { data: 1 });

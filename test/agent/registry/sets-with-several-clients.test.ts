@@ -62,7 +62,7 @@ async function read({ c, sleep }: Story): Promise<unknown> {
 }
 
 for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
-  describe(`the clients of one agent, with ${name}`, () => {
+  describe(`the clients of one agent, with ${name}${name.startsWith('gSet') ? '' : ' @slow'}`, () => {
     const hasLeases = name in leased;
     const fact = (title: string, tell: (told: Story) => Promise<void>) => it(title, story(tell, { node }));
 
@@ -230,7 +230,7 @@ describe("an agent's part of a gSet without leases", () => {
   const node = growing.gSet;
 
   it(
-    'does not fill up with the elements of short jobs while another agent keeps the set',
+    'does not fill up with the elements of short jobs while another agent keeps the set @slow',
     story(
       async ({ a, b, c, sleep }) => {
         await register(b, workersOf(0, 10));

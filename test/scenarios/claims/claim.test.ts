@@ -48,7 +48,7 @@ describe('claim', () => {
     [24, 3],
     [24, 20],
   ] as const)
-    it(`has one winner in each race among ${count} nodes with ${replicas} replicas`, () =>
+    it(`has one winner in each race among ${count} nodes with ${replicas} replicas${count < 24 || replicas === 3 ? '' : ' @slow'}`, () =>
       world(
         { replicas },
         async (nodes) => {
@@ -104,7 +104,7 @@ describe('claim', () => {
     'signed contacts': () => signed({ identity: owner }),
   }))
     for (const fault of 'arbiter' in optionsOf() ? (['paused', 'cut off'] as const) : OWNER_FAULTS)
-      it(`takes the id of an owner that is ${fault} after 5 to 10 s, with ${arbiter}`, () =>
+      it(`takes the id of an owner that is ${fault} after 5 to 10 s, with ${arbiter}${arbiter === 'the vector clock' ? '' : ' @slow'}`, () =>
         world(
           { ...optionsOf(), replicas: 20 },
           async (nodes) => {
@@ -216,7 +216,7 @@ describe('claim', () => {
     }));
 
   for (const count of [4, 24])
-    it(`leaves a withdrawn signed name to its key after another key has tried it, among ${count} nodes`, () =>
+    it(`leaves a withdrawn signed name to its key after another key has tried it, among ${count} nodes${count < 24 ? '' : ' @slow'}`, () =>
       world(
         signed({ identity: owner }),
         async (nodes) => {

@@ -94,7 +94,7 @@ describe('the name of a crashed owner', () => {
 
   // The restarts fall before, on and after the end of the pledges.
   for (const lifeMs of [1_400, 1_500, 1_600, 3_000])
-    it(`goes to a standby for good, although its host restarts after every ${lifeMs} ms`, () =>
+    it(`goes to a standby for good, although its host restarts after every ${lifeMs} ms${lifeMs === 1_500 ? '' : ' @slow'}`, () =>
       inGroup(5, 4, async (group) => {
         const wins: ClaimResult[] = [];
         await claimAt(group, 'node-4');

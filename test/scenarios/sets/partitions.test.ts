@@ -58,7 +58,7 @@ describe('a set without leases, when a reader loses sight of its holders', funct
         expect(watched).to.deep.equal([100, 101]);
       }));
 
-  it('keeps the part of a host that is cut off, when a host on its side adds at that moment', () =>
+  it('keeps the part of a host that is cut off, when a host on its side adds at that moment @slow', () =>
     new SimulatedGroup(1, { ...gSet({ path: 'workers' }), replicas: 3 }).run(async (group) => {
       await group.startMany(10);
       await group.runtime.sleep(20_000);
