@@ -29,7 +29,10 @@ const realTime = [
   ...['hostile', 'transports', 'sources', 'resolve', 'actors/differential', 'actors/http', 'io'],
 ];
 const files = runsAll ? allFiles : quickFiles;
-const waiting = realTime.flatMap((folder) => files.filter((file) => file.startsWith(`test/${folder}/`)));
+const waiting = realTime
+  .flatMap((folder) => files.filter((file) => file.startsWith(`test/${folder}/`)))
+  // Each process that simulates must first optimise the whole engine, so simulated agents join the other simulations.
+  .filter((file) => runsAll || !readFileSync(join(root, file), 'utf8').includes('/simulated-agents.js'));
 /** It takes minutes at full size. If it began late, it would leave a core idle. */
 const longest = 'test/scenarios/peer-failures/rejoining-after-partition.test.ts';
 const computing = [

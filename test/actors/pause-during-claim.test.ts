@@ -62,7 +62,7 @@ describe('a host that pauses in the middle of a claim', () => {
         expect(await successor.rooms.locate('x')).to.include({ isMine: true });
       }));
 
-  it('does not make the claims of other hosts time out', async () => {
+  it('does not make the claims of other hosts time out @slow', async () => {
     for (const seed of [1, 2, 3])
       await withThreeHosts(seed, async (hosts, runtime) => {
         for (let round = 0; round < 12; round++) {

@@ -79,7 +79,7 @@ describe('the stop of an actor', () => {
 
   for (const workMs of [20, 700, 6_000])
     it(
-      `ends under steady calls of ${workMs} ms, and fails none${workMs === 20 ? ' @slow' : ''}`,
+      `ends under steady calls of ${workMs} ms, and fails none${workMs < 6_000 ? ' @slow' : ''}`,
       story(async ({ runtime, group, start }) => {
         const [one] = await start();
         await one.locate('a');

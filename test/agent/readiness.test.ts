@@ -95,7 +95,7 @@ describe('an agent that reaches none of its seeds', () => {
   );
 });
 
-describe('an agent with a long list of unresponsive seeds', () => {
+describe('an agent with a long list of unresponsive seeds @slow', () => {
   const hosts = Array.from({ length: 400 }, (_, i) => `127.2.${Math.floor(i / 200)}.${i % 200}`);
 
   /** The distinct responses that a load balancer gets in two minutes: a number of instances, or an error code. */

@@ -34,7 +34,7 @@ describe('a set without leases in a cluster', () => {
       expect(namesIn(await group.get('node-0').find(POOL, { alive: true, fresh: true }))).to.have.length(4);
     }));
 
-  it('keeps an element that was listed only between two searches', () =>
+  it('keeps an element that was listed only between two searches @slow', () =>
     new SimulatedGroup(1, { ...growOnly, replicas: 3 }).run(async (group) => {
       await startWithDepartedHost(group, 8);
       const expectAtAll = async (size: number) => {
@@ -48,7 +48,7 @@ describe('a set without leases in a cluster', () => {
       await expectAtAll(5);
     }));
 
-  it('comes from the own copy of a holder that is cut off, while other members reject', () =>
+  it('comes from the own copy of a holder that is cut off, while other members reject @slow', () =>
     new SimulatedGroup(1, { ...growOnly, replicas: 3 }).run(async (group) => {
       await startWithDepartedHost(group, 10);
       for (const node of group.all) group.cutOff(node);

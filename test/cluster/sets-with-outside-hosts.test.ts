@@ -21,7 +21,7 @@ for (const [kind, options] of Object.entries({
   },
 }))
   describe(`a member's fresh find of a set ${kind}`, () => {
-    it('rejects if no holder responds, instead of returning only the listed part', async () => {
+    it('rejects if no holder responds, instead of returning only the listed part @slow', async () => {
       const results = new Set();
       for (const seed of [1, 2, 3])
         await new SimulatedGroup(seed, { ...options, replicas: 3 }).run(async (group) => {

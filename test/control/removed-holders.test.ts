@@ -8,7 +8,7 @@ import { sized } from '../support/size.js';
 describe('members that are removed and keep running', () => {
   for (const replicas of [3, 20])
     for (let seed = 7; seed <= sized(7, 10); seed++)
-      it(`are no holders at a member that was looking up names: ${replicas} replicas, seed ${seed}`, () => {
+      it(`are no holders at a member that was looking up names: ${replicas} replicas, seed ${seed}${replicas === 3 ? '' : ' @slow'}`, () => {
         const options = (host: string) => ({ identity: identityOf(host), replicas });
         const world = new Clusters(
           new SimulatedGroup(seed, options, { latencyMs: (random) => 2 + 6 * random() }),

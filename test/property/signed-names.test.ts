@@ -75,7 +75,7 @@ class History {
 describe('a signed name that two keys register', () => {
   const seeds = Array.from({ length: sized(1, 8) }, (_, i) => i + 1);
   for (const seed of seeds)
-    it(`stays with the first key, and passes to the other when it is free (seed ${seed})`, () => {
+    it(`stays with the first key, and passes to the other when it is free (seed ${seed}) @slow`, () => {
       const [size, replicas] = [
         [22, 3],
         [3, 20],

@@ -102,7 +102,7 @@ describe('a resolver', () => {
 
   for (const other of ['standby', 'successor'])
     it(
-      `of a plain node takes a failed call to the ${other} of a silent host`,
+      `of a plain node takes a failed call to the ${other} of a silent host${other === 'successor' ? '' : ' @slow'}`,
       simulated(async (nodes) => {
         await nodes.startMany(30);
         const seed = ['node-0'];

@@ -67,7 +67,7 @@ const exits: Record<string, (agent: Machine) => Promise<unknown>> = {
 describe('a set without leases in the list', () => {
   for (const [what, exit] of Object.entries(exits))
     it(
-      `keeps a part that ${what}, also for an agent that starts later`,
+      `keeps a part that ${what}, also for an agent that starts later${what === 'is deleted' ? '' : ' @slow'}`,
       withParts(async ({ world, b, c, sleep }) => {
         const seen = await watch(c);
         await exit(b);

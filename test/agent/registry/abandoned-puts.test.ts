@@ -58,7 +58,7 @@ describe('a first put with a lease whose client has given up', () => {
       [3_000, 1_000, 20_000],
     ] as const)
       it(
-        `leaves its probe of ${probeMs} ms to retries at ${at} that wait ${timeoutMs} ms, ${pauseMs} ms apart`,
+        `leaves its probe of ${probeMs} ms to retries at ${at} that wait ${timeoutMs} ms, ${pauseMs} ms apart${at === 'a' ? '' : ' @slow'}`,
         story(async (told) => {
           await startPredecessor(told, probeMs);
           let answer: Awaited<ReturnType<typeof register>> | undefined;

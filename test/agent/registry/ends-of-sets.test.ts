@@ -1,3 +1,4 @@
+// @slow
 // A set ends when its last part does: no earlier, and for good.
 
 import { expect } from 'chai';
@@ -53,7 +54,7 @@ async function leaveToLastHost({ a, b, sleep }: Story, terms = {}): Promise<void
 }
 
 for (const [name, node] of Object.entries(arbiters))
-  describe(`the last part of ${name}${name === 'gSet' ? '' : ' @slow'}`, () => {
+  describe(`the last part of ${name}`, () => {
     const fact = (title: string, tell: (told: Story) => Promise<void>) => it(title, story(tell, { node }));
 
     fact("keeps the other hosts' elements through a clean restart", async (told) => {
@@ -111,7 +112,7 @@ for (const [name, node] of Object.entries(arbiters))
   });
 
 for (const name of ['gSet', 'a declared set'])
-  describe(`the clients of ${name}${name === 'gSet' ? '' : ' @slow'}`, () => {
+  describe(`the clients of ${name}`, () => {
     const node = arbiters[name] as Arbiter;
     const fact = (title: string, tell: (told: Story) => Promise<void>) => it(title, story(tell, { node }));
 
@@ -160,7 +161,7 @@ describe('jobs at an agent that is cut off from the keeper of their sets', () =>
   for (const size of [1, 2])
     for (const cutMs of size === 1 ? [0, 60_000] : [0, 4_000, 6_000, 8_000, 60_000])
       it(
-        `lose no element on a side of ${size}, ${cutMs} ms into the partition, and do not keep the sets @slow`,
+        `lose no element on a side of ${size}, ${cutMs} ms into the partition, and do not keep the sets`,
         story(
           async ({ world, a, b, c, sleep }) => {
             for (let i = 0; i < 3; i++) await world.add();
@@ -218,7 +219,7 @@ describe("jobs at an agent, after the agent of their set's keeper has crashed", 
 describe('a set whose holders have to be looked up', () => {
   for (const end of ['delete', 'expiry'])
     it(
-      `starts anew with a put right after the ${end} of its last part @slow`,
+      `starts anew with a put right after the ${end} of its last part`,
       story(
         async (told) => {
           const { world, a, sleep } = told;
@@ -240,7 +241,7 @@ describe('a part that has ended', () => {
   const storedAt = ({ agent }: Machine) => [...agent.store.records()].flat();
 
   it(
-    'does not return in a grace period, and leaves the disk when the holders have forgotten it @slow',
+    'does not return in a grace period, and leaves the disk when the holders have forgotten it',
     story(
       async (told) => {
         const { a, sleep } = told;
@@ -274,7 +275,7 @@ describe('a part that has ended', () => {
 });
 
 for (const [name, node] of Object.entries(custom))
-  describe(`a contact that is no set, for the name of ${name}${name === 'a declared set' ? '' : ' @slow'}`, () => {
+  describe(`a contact that is no set, for the name of ${name}`, () => {
     const putServer = async (agent: Machine, terms = {}) =>
       outcome(await put(agent, 'pool', { data: { port: 1 }, ...terms }));
 

@@ -141,7 +141,7 @@ describe('a free name', () => {
         seed,
       ));
 
-  it('goes to only one of two rivals, also if one of them has no pledges', () =>
+  it('goes to only one of two rivals, also if one of them has no pledges @slow', () =>
     inGroup(3, 2, async (group) => {
       await group.start('proved', SEEDS, CLIENT);
       await group.start('unproved', SEEDS, { ...CLIENT, maxLeaseMs: undefined } as unknown as StartOptions);
@@ -168,7 +168,7 @@ describe('a free name', () => {
 });
 
 describe('a cold group', () => {
-  it('spreads its jobs over the hosts that wait for all of them', () =>
+  it('spreads its jobs over the hosts that wait for all of them @slow', () =>
     new SimulatedGroup(1, { ...ID_OF_KEY, quorum: 2, maxLeaseMs: LEASE_MS }).run(async (group) => {
       await group.startMany(3);
       const owners: string[] = [];

@@ -10,7 +10,7 @@ const partOf = (name: string, worker: string) => ({ name, data: { workers: { [wo
 describe('a deleted set whose name is used again', () => {
   for (const closing of [1, 3])
     for (const gapMs of [0, 1_000])
-      it(`does not return through the handoffs of ${closing} closing nodes, after ${gapMs} ms`, () =>
+      it(`does not return through the handoffs of ${closing} closing nodes, after ${gapMs} ms${closing === 1 && gapMs === 0 ? '' : ' @slow'}`, () =>
         new SimulatedGroup(1, { ...gSet({ path: 'workers' }), replicas: 3 }).run(async (group) => {
           const sleep = (ms: number) => group.runtime.sleep(ms);
           await group.startMany(4 + closing);

@@ -82,7 +82,7 @@ describe('a set without leases, when a reader loses sight of its holders', funct
     }));
 
   for (const exit of ['close at addresses that stay silent', 'crash', 'keep running'] as const)
-    it(`starts anew after its deletion, if the holders that the reader has heard ${exit}`, () =>
+    it(`starts anew after its deletion, if the holders that the reader has heard ${exit}${exit !== 'keep running' ? '' : ' @slow'}`, () =>
       withPool({ count: 12, replicas: 3 }, async (pool) => {
         const { group, nodes, keeper, sleep } = pool;
         await runJob(pool);

@@ -130,7 +130,7 @@ describe('Contacts, with a set that has leases', () => {
       }
     });
 
-    it('has room for the parts of 128 hosts', () => {
+    it('has room for the parts of 128 hosts @slow', () => {
       const node = new Node();
       for (let i = 0; i <= limits.partsOfContact; i++) node.announce(encodedNodeOf(`host-${i}`), []);
       expect(node.contacts.held.size).to.equal(limits.partsOfContact);

@@ -11,7 +11,7 @@ function start(nodes: SimulatedGroup, host: string, wrap = (transport: Transport
 
 describe('the state of a node', () => {
   for (const count of [2, 30])
-    it(`is isolated for as long as none of ${count} peers can dial it, and its finds still work`, () =>
+    it(`is isolated for as long as none of ${count} peers can dial it, and its finds still work${count < 30 ? '' : ' @slow'}`, () =>
       new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
         for (let i = 0; i < count; i++) await start(nodes, `node-${i}`);
         const { id } = await nodes.get('node-1').register({});
