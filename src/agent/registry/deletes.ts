@@ -1,10 +1,12 @@
 // Deletes an entity at any agent: its own record, and the rows of other hosts by tombstones.
 
 import { localViewOf } from '../../base/local-view.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
+import { hasEnded } from '../../cluster/members/state.js';
 import { type Contact, type ContactId, type Disgover, DisgoverError, type FindOptions } from '../../index.js';
 import { addressedBy } from './clients.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';
@@ -89,7 +91,7 @@ export class Deletes {
     return ended;
   }
 
-  /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
+  /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`. */
   async #appears(id: ContactId, { authorize }: WriteOptions): Promise<boolean> {
     const { rows, records, rivals } = this.#deps;
     const hasRow = () => rivals.all(id).some(isLiving);
@@ -97,7 +99,14 @@ export class Deletes {
     const found = await this.#deps.find(id, { fresh: true, timeoutMs: HOST_MS });
     if (!found || hasRow() || records.get(id)) return hasRow();
     authorize?.(found);
-    if (rivals.isPart(EncodedContact.from(found))) throw partHostedBy('another node');
+    const contact = EncodedContact.from(found);
+    // A member lists all its registrations, so our list is behind, as after a pause.
+    if ([...rows.members].some((one) => !hasEnded(one) && haveSameAddresses(one.contact, contact))) {
+      if (await rivals.until(hasRow, HOST_MS)) return true;
+      const detail = `the member at ${addressOf(found)} hosts it, but this agent's list does not have it yet: try again`;
+      throw new DisgoverError('NOT_READY', detail);
+    }
+    if (rivals.isPart(contact)) throw partHostedBy('another node');
     throw hostedByProgram(`another node (${addressOf(found)})`);
   }
 }

@@ -62,3 +62,23 @@ describe('an entity of a program', () => {
     }),
   );
 });
+
+describe('a delete at an agent that has just resumed from a pause', () => {
+  for (const pauseMs of [4_000, 12_000, 20_000])
+    it(
+      `does not take another agent for a program, after ${pauseMs} ms${pauseMs === 12_000 ? '' : ' @slow'}`,
+      story(async ({ a, b, c, sleep, agreed }) => {
+        const resume = a.pause();
+        const names = Array.from({ length: pauseMs / 500 }, (_, i) => `name-${i}`);
+        for (const [i, name] of names.entries()) {
+          await put(i % 2 === 0 ? b : c, name, { data: 1 });
+          await sleep(500);
+        }
+        resume();
+        const outcomes = await Promise.all(names.map((name) => remove(a, name).then(outcome)));
+        expect([...new Set(outcomes)]).to.deep.equal([204]);
+        await sleep(5_000);
+        for (const name of names) expect(await agreed(name)).to.equal(undefined);
+      }),
+    );
+});
