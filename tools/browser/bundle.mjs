@@ -43,8 +43,11 @@ const forBuckets = {
 /** The agent client is one file of its own: pages that use it load nothing else. */
 const alone = { client: 'src/client/index.ts' };
 
-/** Every page with a node loads all that `Disgover` imports, and one file compresses better than several. */
-const engine = { name: 'engine', test: /src[\\/]node[\\/]disgover\.ts$/ };
+/** Every page with a node loads all that `Disgover` and a transport import, and one file compresses better than several. */
+const engine = {
+  name: 'engine',
+  test: /src[\\/](?:node[\\/]disgover|base[\\/]links[\\/](?:dials|message-link))\.ts$/,
+};
 /** Only arbiters that merge need this. It would otherwise share a file with the helpers of transports. */
 const sets = { name: 'sets', test: /src[\\/]base[\\/]arbiter[\\/]with-sets\.ts$/ };
 
