@@ -32,7 +32,8 @@ const processWarnings = new Set<string>();
 
 /** What the user can do when a holder refuses one of our registrations. */
 const adviceByCode: Partial<Record<FaultCode, string>> = {
-  DIAL_FAILED: 'this node does not respond at its advertised address; see the option `advertise`',
+  DIAL_FAILED:
+    'this node does not respond at its advertised address; unless it is overloaded, see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
   TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
   SET_FULL: 'its set is full, so finds lack elements of this host; split it among several names',

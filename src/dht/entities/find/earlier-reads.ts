@@ -5,7 +5,7 @@
 // result cannot simply be merged with the last one, because the set may have been deleted, and its name used again.
 //
 // So the node remembers the versions that a search has read, each with its sources: the nodes that returned it. A source's
-// next response replaces its version. If a result lacks elements of a version that is left, the sources are asked. One
+// response to a later search replaces its version. If a result lacks elements of a version that is left, the sources are asked. One
 // that has dropped its version shows that the set has ended. Otherwise the elements stay, also if the sources are
 // unresponsive.
 //
@@ -34,6 +34,11 @@ export interface HolderResponse {
   readonly copy: Copy | undefined;
 }
 
+interface EndedSearch {
+  readonly startedAt: number;
+  readonly holderResponses: readonly HolderResponse[];
+}
+
 interface Version {
   readonly set: Copy;
   sources: EncodedContact[];
@@ -42,6 +47,7 @@ interface Version {
 /** What one search has read. */
 interface SetRead {
   readonly versions: readonly Version[];
+  readonly endedAt: number;
   /** Until then, the sources are not asked again, because unresponsive ones would delay each find. */
   standsUntil: number;
   /** Whether this node had registered a part of the set at the time. */
@@ -51,8 +57,8 @@ interface SetRead {
 /** What a source says about its version. `unknown`: it has exited, or is joining or closing. */
 type Testimony = 'mayHave' | 'dropped' | 'unknown';
 
-/** A read outlasts a search only across a partition. Beyond this many, the latest are not remembered. */
-const MAX_READS_OF_SET = 4;
+/** A read outlasts a search only across a partition, or if the two overlap. Beyond this many, the latest are not remembered. */
+const MAX_READS_OF_SET = 16;
 
 export class EarlierReads {
   readonly #deps: EarlierReadsDeps;
@@ -70,20 +76,31 @@ export class EarlierReads {
   async complete(
     id: ContactId,
     found: Copy | undefined,
-    responses: readonly HolderResponse[],
+    { holderResponses: responses, startedAt }: EndedSearch,
     freshness: Freshness,
   ): Promise<Copy | undefined> {
-    const earlier = this.#readsOf(id).filter((read) => !isReplacedBy(responses, read));
-    this.#store(id, [...earlier, ...this.#readOf(responses, found)]);
-    // With `alive`, a set without a responsive host is not found, whatever its elements.
-    if (earlier.length === 0 || (found === undefined && freshness.alive)) return found;
-    const verdicts = await Promise.all(earlier.map((read) => this.#mustAdd(read, found, freshness)));
-    const obsolete = earlier.filter((_, i) => !verdicts[i]);
-    this.#store(
-      id,
-      this.#readsOf(id).filter((read) => !obsolete.includes(read)),
+    // A search that has overlapped a read may have heard the same sources, but earlier.
+    const earlier = this.#readsOf(id).filter(
+      (read) => read.endedAt > startedAt || !isReplacedBy(responses, read),
     );
-    const sets = earlier.flatMap(({ versions }, i) => (verdicts[i] ? versions.map(({ set }) => set) : []));
+    const seen = new Set([...earlier, ...this.#readOf(responses, found)]);
+    this.#store(id, [...seen]);
+    // With `alive`, a set without a responsive host is not found, whatever its elements.
+    if (found === undefined && freshness.alive) return found;
+    const sets: Copy[] = [];
+    const deadline = this.#now + freshness.waitMs;
+    // Other searches may end while the sources are asked. After the deadline, no round waits for any.
+    for (let reads = earlier; reads.length > 0; reads = this.#readsOf(id).filter((read) => !seen.has(read))) {
+      for (const read of reads) seen.add(read);
+      const left = { ...freshness, waitMs: deadline - this.#now };
+      const verdicts = await Promise.all(reads.map((read) => this.#mustAdd(read, found, left)));
+      const obsolete = reads.filter((_, i) => !verdicts[i]);
+      this.#store(
+        id,
+        this.#readsOf(id).filter((read) => !obsolete.includes(read)),
+      );
+      sets.push(...reads.flatMap(({ versions }, i) => (verdicts[i] ? versions.map(({ set }) => set) : [])));
+    }
     if (sets[0] === undefined) return found;
     const result = found ?? { ...asConfirmed(sets[0], this.#now), silent: 'host' };
     const { arbitration } = this.#deps;
@@ -140,7 +157,7 @@ export class EarlierReads {
     }
     return versions.length === 0
       ? []
-      : [{ versions, standsUntil: -Infinity, isOfHost: this.#isHostOf(versions) }];
+      : [{ versions, endedAt: this.#now, standsUntil: -Infinity, isOfHost: this.#isHostOf(versions) }];
   }
 
   #isHostOf([version]: readonly Version[]): boolean {
@@ -152,7 +169,7 @@ export class EarlierReads {
     const { versions } = read;
     if (found !== undefined && !versions.some(({ set }) => this.#wouldGrow(found.contact, set.contact)))
       return false;
-    if (this.#now < read.standsUntil) return true;
+    if (this.#now < read.standsUntil || freshness.waitMs <= 0) return true;
     const timeIsUp = this.#deps.alarms.sleep(freshness.waitMs).then((): Testimony => 'mayHave');
     const testimonies = await Promise.all(
       versions.flatMap(({ set, sources }) =>

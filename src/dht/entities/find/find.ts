@@ -122,7 +122,15 @@ export class Finder {
     const mayHideDeadHost =
       value.contact === undefined ? !value.isAbsent : arbitration.isLeasedSet(value.contact);
     if (mayHideDeadHost && !options.alive) return undefined;
+    if (value.contact !== undefined && this.#hasFoundMoreThan(value.contact)) return undefined;
     return unreachable.has(id, this.#deps.options.runtime.now()) ? undefined : value;
+  }
+
+  /** Whether a find has overtaken the watch of a set without leases. Later finds must not go back behind it. */
+  #hasFoundMoreThan(watched: EncodedContact): boolean {
+    const { contacts, arbitration } = this.#deps;
+    const last = arbitration.isGrowOnlySet(watched) && contacts.cache.incumbent(watched.id);
+    return !!last && !arbitration.includes(watched, last.contact);
   }
 
   /**
@@ -418,7 +426,7 @@ export class Finder {
     search: Search,
   ): Promise<Copy | undefined> {
     const waitMs = Math.max(0, Math.min(freshness.waitMs, search.leftMs / 2));
-    return this.#deps.earlierReads.complete(id, found, search.holderResponses, { ...freshness, waitMs });
+    return this.#deps.earlierReads.complete(id, found, search, { ...freshness, waitMs });
   }
 
   #contextForVerdict(
