@@ -73,7 +73,10 @@ export class Dispatcher {
 
   #failure(error: unknown): Reply {
     const { cluster, log } = this.#deps;
-    const cause = error instanceof DisgoverError && error.fault === 'NO_NODES' && whyOutside(cluster);
+    const fault = error instanceof DisgoverError && error.fault;
+    if (fault === 'CLOSED')
+      return failure(new DisgoverError('SHUTTING_DOWN', 'the agent is shutting down'), log);
+    const cause = fault === 'NO_NODES' && whyOutside(cluster);
     return failure(cause ? new DisgoverError('NOT_READY', cause) : error, log);
   }
 }

@@ -331,7 +331,12 @@ export class Puts {
     // A renewal keeps its stamp and is not gossiped. Other puts need a stamp above the tombstones in flight.
     const isRenewal =
       isHeartbeat && !isFirst(held) && (ttl !== undefined || checked.checks.some((check) => check.ttl));
-    const isSame = same && isRenewal && same.isStandby === isStandby && tombstones.length === 0;
+    const isSame =
+      same &&
+      isRenewal &&
+      same.isStandby === isStandby &&
+      hasSameTimers(same, ttl, checked.checks) &&
+      tombstones.length === 0;
     const stamp = isSame ? same.stamp : next;
     const handle = held === undefined ? next : stamps.capped(id, held.handle);
     stamps.see(id, handle);
@@ -553,4 +558,17 @@ function declaredTerms(
 function conflictWith(kept: Contact): DisgoverError {
   const advice = 'change that one, delete it, or register a standby';
   return new DisgoverError('REVISION_CONFLICT', `have ${etagOf(kept)}, which the arbiter keeps: ${advice}`);
+}
+
+/** Whether a put would leave the record's lease and checks as they are. */
+function hasSameTimers(
+  record: RegistrationRecord,
+  ttl: number | undefined,
+  checks: readonly Check[],
+): boolean {
+  const isKept = (check: Check) => {
+    const kept = keptState(record, check);
+    return kept !== undefined && kept.check.ttl === check.ttl;
+  };
+  return record.ttl === ttl && (record.checks?.length ?? 0) === checks.length && checks.every(isKept);
 }

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { type Contact, idOf } from '../../../src/index.js';
-import { put, restart, story } from '../../support/simulated-agents.js';
+import { outcome, put, remove, restart, story } from '../../support/simulated-agents.js';
 
 const id = idOf('printer');
 
@@ -92,5 +92,38 @@ describe('a stored registration that a new arbiter refuses', () => {
       },
       { node: () => ({ arbiter: (_incumbent, candidate) => candidate, arbiterDefaults }) },
     ),
+  );
+});
+
+describe('a put of the same data at an agent that has missed its deletion', () => {
+  for (const [change, terms] of Object.entries({
+    'another ttl': { ttl: 900 },
+    'a new check': { ttl: 600, check: { ttl: 900 } },
+  }))
+    it(
+      `is no renewal if it has ${change}, and so stays`,
+      story(async ({ world, a, b, c, sleep, agreed }) => {
+        await put(a, 'db', { data: 1, ttl: 600 });
+        await sleep(1_000);
+        const heal = world.partition([a], [b, c]);
+        expect((await remove(b, 'db')).status).to.equal(204);
+        expect((await put(a, 'db', { data: 1, ...terms })).status).to.equal(200);
+        heal();
+        await sleep(40_000);
+        expect(await agreed('db')).to.equal(1);
+      }),
+    );
+});
+
+describe('a lookup at an agent that begins to stop', () => {
+  it(
+    'fails with the code of the agent, not that of its node',
+    story(async ({ world, a, b, c, sleep }) => {
+      world.partition([a], [b, c]);
+      const answer = a.ask('GET', '/v1/names/absent?fresh=true');
+      await sleep(10);
+      await a.node.close({ timeoutMs: 0 });
+      expect(outcome(await answer)).to.equal('503 ERR_SHUTTING_DOWN');
+    }),
   );
 });
