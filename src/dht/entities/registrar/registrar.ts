@@ -169,7 +169,13 @@ export class Registrar {
     const { contacts } = this.#node;
     const { calls, announcer, builder, writes } = this.#deps;
     calls.close(new DisgoverError('CLOSED', 'the node is closed'));
-    writes.close(notifiesHolders);
+    const reported = writes.close(notifiesHolders);
+    const delivered = notifiesHolders
+      ? undefined
+      : this.#publisher.deliverLast(patience)?.then((lacking) => {
+          for (const { id } of lacking)
+            if (!reported.has(id)) writes.reportAtClose(id, 'most holders lack it');
+        });
     const released = contacts.releaseAll();
     const { keptAtClose } = this.versions;
     for (const id of keptAtClose) released.delete(id);
@@ -180,7 +186,7 @@ export class Registrar {
       (registration) => builder.withdrawalOf(registration),
       () => patience.onProgress(),
     );
-    return allSent === undefined ? undefined : patience.waitFor(allSent);
+    return allSent === undefined ? delivered : patience.waitFor(allSent).then(() => delivered);
   }
 
   /** The relays through which others reach this node, if it is client-only. */

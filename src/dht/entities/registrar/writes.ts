@@ -256,19 +256,27 @@ export class Writes {
     });
   }
 
-  /** Reports the unconfirmed contacts that were meant to outlast this node. */
-  close(withdrawsAll: boolean): void {
-    const { contacts, arbitration, reports, self } = this.#deps;
-    const unconfirmed = new Map([...this.#overdue.keys()].map((id) => [id, contacts.registrations.get(id)]));
-    for (const { unconfirmedContact: contact } of this.timedOutCalls.keys())
-      if (contact !== undefined) unconfirmed.set(contact.id, contact);
-    for (const [id, contact] of unconfirmed) {
+  /** Reports the unconfirmed contacts that were meant to outlast this node. Returns their ids. */
+  close(withdrawsAll: boolean): ReadonlySet<ContactId> {
+    const { contacts, arbitration } = this.#deps;
+    const unconfirmed = [
+      ...Array.from(this.#overdue.keys(), (id) => contacts.registrations.get(id)),
+      ...Array.from(this.timedOutCalls.keys(), (call) => call.unconfirmedContact),
+    ];
+    const ids = new Set<ContactId>();
+    for (const contact of unconfirmed) {
       if (contact === undefined || isWholeGroup(this.#deps)) continue;
       const mayBeAddition = arbitration.mayBeSet(contact) && !arbitration.isLeasedSet(contact);
-      const detail = 'this node closes, and no other has confirmed it';
-      if (mayBeAddition || !withdrawsAll)
-        reports.registrationRefused({ id, holder: self.contact.id, code: 'UNCONFIRMED', detail });
+      if (mayBeAddition || !withdrawsAll) ids.add(contact.id);
     }
+    for (const id of ids) this.reportAtClose(id, 'no other has confirmed it');
+    return ids;
+  }
+
+  reportAtClose(id: ContactId, why: string): void {
+    const { reports, self } = this.#deps;
+    const detail = `this node closes, and ${why}`;
+    reports.registrationRefused({ id, holder: self.contact.id, code: 'UNCONFIRMED', detail });
   }
 
   #record(write: Write, holder: EncodedContact, verdict: HolderVerdict): void {

@@ -6,6 +6,7 @@ import { provesExit } from '../../../../base/evidence.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { limits } from '../../../../base/limits.js';
 import type { Abortable } from '../../../../base/runtime/abort.js';
+import type { Patience } from '../../../../base/runtime/patience.js';
 import { TickBudget } from '../../../../base/runtime/tick-budget.js';
 import { addressesOf } from '../../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../../base/wire/contact-codec.js';
@@ -26,6 +27,7 @@ import type { Writes } from '../writes.js';
 import { type AckLevel, type OnSwept, receiptOf } from './acks.js';
 import { type AnnounceDeps, announce, announceQuery, withdraw } from './announce.js';
 import { Answers } from './answers.js';
+import { deliverLast } from './last-delivery.js';
 import { type Receiver, Redelivery } from './redelivery.js';
 import { SharedAnnounces } from './shared-announces.js';
 
@@ -168,12 +170,19 @@ export class Publisher {
       if (isDone && !this.#mustReplaceAnyOf(holders)) return 'enough';
     }
     const start = this.#holdersFoundByClaim(ourContact.id);
+    const { arbitration, lookupRunner, options } = this.#deps;
     if (start !== undefined) this.#redeliverToSkippedHolders(ourContact, start);
+    // The read before an addition has made unresponsive holders fail, so the announce skips them.
+    else if (arbitration.isGrowOnlySet(ourContact))
+      this.#redeliverToSkippedHolders(
+        ourContact,
+        lookupRunner.nearest(ourContact.key, options.replicas).items,
+      );
     const isMergeHeld = this.#overlaps.takeIsMergeHeld(ourContact.id);
     return announce(ourContact, this.#sendDeps, { signal, start, isMergeHeld });
   }
 
-  /** A claim passes over an unresponsive holder. The other holders may never notice its absence, and so send it no copy. */
+  /** A claim or an addition passes over an unresponsive holder. The other holders may never notice its absence, and so send it no copy. */
   #redeliverToSkippedHolders({ id, key }: EncodedContact, holders: readonly EncodedContact[]): void {
     const rollCall = new RollCall(this.#deps, key);
     if (rollCall.missing().length === 0) return;
@@ -358,6 +367,12 @@ export class Publisher {
 
   get redeliveries(): number {
     return this.#redelivery.size;
+  }
+
+  /** For a close without withdrawals. It must be called while the sets are still registered. */
+  deliverLast(patience: Patience): Promise<EncodedContact[]> | undefined {
+    const missed = this.#redelivery.missed((contact) => this.#deps.arbitration.isGrowOnlySet(contact));
+    return deliverLast(missed, patience, this.#deps);
   }
 
   close(): void {

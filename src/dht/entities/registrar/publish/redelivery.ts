@@ -8,10 +8,11 @@ import { limits } from '../../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../../base/runtime/alarms.js';
 import { LazyMap } from '../../../../base/runtime/lazy-map.js';
 import { addressesOf } from '../../../../base/wire/addresses.js';
-import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../../base/wire/frames.js';
 import { times } from '../../../times.js';
 import { hostKeyOf } from '../../contacts/copy.js';
+import type { Missed } from './last-delivery.js';
 
 /** A holder's contact, or the addresses of another host. */
 export type Receiver = EncodedContact | readonly TransportInfo[];
@@ -75,6 +76,18 @@ export class Redelivery {
     const { alarms, waitMs } = this.#deps;
     const allSent = Promise.all(attempts);
     return attempts.length === 0 ? allSent : Promise.race([allSent, alarms.sleep(waitMs())]);
+  }
+
+  /** The holders that have yet to get each of our contacts that `isWanted`. */
+  missed(isWanted: (contact: EncodedContact) => boolean): Missed {
+    const missed: Missed = new Map();
+    for (const { receiver, ids } of this.#deliveries.values())
+      for (const id of ids) {
+        const contact = this.#deps.registrationOf(id);
+        if (receiver instanceof EncodedContact && contact !== undefined && isWanted(contact))
+          missed.set(contact, (missed.get(contact) ?? new Set<EncodedContact>()).add(receiver));
+      }
+    return missed;
   }
 
   close(): void {
