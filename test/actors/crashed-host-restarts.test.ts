@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { actors } from '../../src/actors/index.js';
 import { localViewOf } from '../../src/base/local-view.js';
@@ -34,12 +36,12 @@ describe('a host of actors that crashes, and restarts at its address', () => {
     ['the same', SAME_KEY],
     ['a new', NEW_KEY],
   ] as const) {
-    it(`with ${which} key frees its actors within a second${key === SAME_KEY ? '' : ' @slow'}`, () =>
+    it(`with ${which} key frees its actors within a second`, () =>
       afterCrash(key, async (nodes) => {
         expect(await nodes.msOf(locateAll(nodes.get('node-1')))).to.be.within(DOWN_MS, DOWN_MS + 1_000);
       }));
 
-    it(`with ${which} key keeps its plain claims for 10 s, which does not delay its actors${key === SAME_KEY ? '' : ' @slow'}`, () =>
+    it(`with ${which} key keeps its plain claims for 10 s, which does not delay its actors`, () =>
       afterCrash(key, async (nodes) => {
         const claimMs = nodes.msOf(claimAt(nodes, 'node-1'));
         await nodes.runtime.sleep(500);

@@ -1,3 +1,4 @@
+// @slow
 // Listings and watchers get the whole of a set without leases, and not only the parts of current members.
 
 import { expect } from 'chai';
@@ -67,7 +68,7 @@ const exits: Record<string, (agent: Machine) => Promise<unknown>> = {
 describe('a set without leases in the list', () => {
   for (const [what, exit] of Object.entries(exits))
     it(
-      `keeps a part that ${what}, also for an agent that starts later${what === 'is deleted' ? '' : ' @slow'}`,
+      `keeps a part that ${what}, also for an agent that starts later`,
       withParts(async ({ world, b, c, sleep }) => {
         const seen = await watch(c);
         await exit(b);
@@ -115,7 +116,7 @@ describe('a set without leases in the list', () => {
   );
 
   it(
-    'neither ends nor shrinks while its only host is out of reach @slow',
+    'neither ends nor shrinks while its only host is out of reach',
     withParts(async ({ world, a, b, c, sleep }) => {
       const seen = await watch(c);
       await remove(b, 'pool');
@@ -206,7 +207,7 @@ describe('a set without leases in the list', () => {
   );
 
   it(
-    'does not shrink at an agent that is cut off @slow',
+    'does not shrink at an agent that is cut off',
     withParts(async ({ world, a, b, c, sleep }) => {
       const seen = await watch(a);
       const heal = world.partition([a], [b, c]);
@@ -242,7 +243,7 @@ describe('a set without leases in the list', () => {
     [100, 20],
   ] as const)
     it(
-      `costs ${expected} finds in 20 idle seconds if there are ${count}${count === 0 ? '' : ' @slow'}`,
+      `costs ${expected} finds in 20 idle seconds if there are ${count}`,
       story(
         async ({ a, c, sleep }) => {
           await put(a, 'db', { data: 1 });

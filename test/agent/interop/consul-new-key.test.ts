@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { identityOf, type Machine } from '../../support/agent-machines.js';

@@ -1,3 +1,4 @@
+// @slow
 // The clients of one agent share its part of a set, but each has its own lifetime.
 
 import { expect } from 'chai';
@@ -62,7 +63,7 @@ async function read({ c, sleep }: Story): Promise<unknown> {
 }
 
 for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
-  describe(`the clients of one agent, with ${name}${name.startsWith('gSet') ? '' : ' @slow'}`, () => {
+  describe(`the clients of one agent, with ${name}`, () => {
     const hasLeases = name in leased;
     const fact = (title: string, tell: (told: Story) => Promise<void>) => it(title, story(tell, { node }));
 
@@ -230,7 +231,7 @@ describe("an agent's part of a gSet without leases", () => {
   const node = growing.gSet;
 
   it(
-    'does not fill up with the elements of short jobs while another agent keeps the set @slow',
+    'does not fill up with the elements of short jobs while another agent keeps the set',
     story(
       async ({ a, b, c, sleep }) => {
         await register(b, workersOf(0, 10));

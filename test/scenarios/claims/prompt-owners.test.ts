@@ -1,3 +1,4 @@
+// @slow
 // Where all nodes pledge, a name gets an owner as soon as the pledges allow it, and keeps it while a quorum responds.
 
 import { expect } from 'chai';
@@ -94,7 +95,7 @@ describe('the name of a crashed owner', () => {
 
   // The restarts fall before, on and after the end of the pledges.
   for (const lifeMs of [1_400, 1_500, 1_600, 3_000])
-    it(`goes to a standby for good, although its host restarts after every ${lifeMs} ms${lifeMs === 1_500 ? '' : ' @slow'}`, () =>
+    it(`goes to a standby for good, although its host restarts after every ${lifeMs} ms`, () =>
       inGroup(5, 4, async (group) => {
         const wins: ClaimResult[] = [];
         await claimAt(group, 'node-4');
@@ -141,7 +142,7 @@ describe('a free name', () => {
         seed,
       ));
 
-  it('goes to only one of two rivals, also if one of them has no pledges @slow', () =>
+  it('goes to only one of two rivals, also if one of them has no pledges', () =>
     inGroup(3, 2, async (group) => {
       await group.start('proved', SEEDS, CLIENT);
       await group.start('unproved', SEEDS, { ...CLIENT, maxLeaseMs: undefined } as unknown as StartOptions);
@@ -168,7 +169,7 @@ describe('a free name', () => {
 });
 
 describe('a cold group', () => {
-  it('spreads its jobs over the hosts that wait for all of them @slow', () =>
+  it('spreads its jobs over the hosts that wait for all of them', () =>
     new SimulatedGroup(1, { ...ID_OF_KEY, quorum: 2, maxLeaseMs: LEASE_MS }).run(async (group) => {
       await group.startMany(3);
       const owners: string[] = [];

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Disgover } from '../../../src/index.js';
@@ -10,7 +12,7 @@ const partOf = (name: string, worker: string) => ({ name, data: { workers: { [wo
 describe('a deleted set whose name is used again', () => {
   for (const closing of [1, 3])
     for (const gapMs of [0, 1_000])
-      it(`does not return through the handoffs of ${closing} closing nodes, after ${gapMs} ms${closing === 1 && gapMs === 0 ? '' : ' @slow'}`, () =>
+      it(`does not return through the handoffs of ${closing} closing nodes, after ${gapMs} ms`, () =>
         new SimulatedGroup(1, { ...gSet({ path: 'workers' }), replicas: 3 }).run(async (group) => {
           const sleep = (ms: number) => group.runtime.sleep(ms);
           await group.startMany(4 + closing);

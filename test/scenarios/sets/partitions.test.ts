@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { joinCluster } from '../../../src/cluster/index.js';
@@ -58,7 +60,7 @@ describe('a set without leases, when a reader loses sight of its holders', funct
         expect(watched).to.deep.equal([100, 101]);
       }));
 
-  it('keeps the part of a host that is cut off, when a host on its side adds at that moment @slow', () =>
+  it('keeps the part of a host that is cut off, when a host on its side adds at that moment', () =>
     new SimulatedGroup(1, { ...gSet({ path: 'workers' }), replicas: 3 }).run(async (group) => {
       await group.startMany(10);
       await group.runtime.sleep(20_000);
@@ -82,7 +84,7 @@ describe('a set without leases, when a reader loses sight of its holders', funct
     }));
 
   for (const exit of ['close at addresses that stay silent', 'crash', 'keep running'] as const)
-    it(`starts anew after its deletion, if the holders that the reader has heard ${exit}${exit !== 'keep running' ? '' : ' @slow'}`, () =>
+    it(`starts anew after its deletion, if the holders that the reader has heard ${exit}`, () =>
       withPool({ count: 12, replicas: 3 }, async (pool) => {
         const { group, nodes, keeper, sleep } = pool;
         await runJob(pool);

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { joinCluster } from '../../../src/cluster/index.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { joinCluster } from '../../../src/cluster/index.js';
@@ -38,7 +40,7 @@ describe('the traffic of a set', () => {
     [4, false, 22],
     [4, true, 22],
   ] as const)
-    it(`is below ${mostKb} kB for an addition to ${HOSTS * workers} elements ${leases ? 'with' : 'without'} leases${HOSTS * workers < 100 ? '' : ' @slow'}`, () =>
+    it(`is below ${mostKb} kB for an addition to ${HOSTS * workers} elements ${leases ? 'with' : 'without'} leases`, () =>
       withPool(workers, leases, async (group) => {
         expect(await kBOf(group, () => addWorker(group, workers))).to.be.below(mostKb);
         for (const node of group.all)
@@ -55,7 +57,7 @@ describe('the traffic of a set', () => {
       expect(group.network.counts.bytes - bytesBefore).to.be.below(JSON.stringify(first).length);
     }));
 
-  it('does not include the set when a member reads an addition that gossip has brought @slow', () =>
+  it('does not include the set when a member reads an addition that gossip has brought', () =>
     withPool(40, false, async (group) => {
       for (const node of group.all) await joinCluster(node);
       await group.runtime.sleep(30_000);
