@@ -92,7 +92,7 @@ function nodesOf(
   const takenOver = indexesOf(announced, (contact) => holder.isTakenOver(contact, session, request));
   const dialBackFailed = holder.hasDialBackFailed(session) || deps.portChecks.isUnreached(request, session);
   const isVerifying = announced.length > 0 && holder.isDialingBack(session);
-  // Such a copy would end with its host's process, so it earns no receipt. The host's next announce confirms it.
+  // An unconfirmed copy would be lost if its host exited, so the response is no receipt. The host's next announce confirms it.
   const isInDoubt = announced.some((contact) => contacts.held.isUnconfirmed(contact));
   const notHeld =
     isVerifying || dialBackFailed

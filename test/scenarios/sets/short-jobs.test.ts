@@ -36,6 +36,8 @@ describe('short jobs that add to sets while most nodes are paused', () => {
           }
 
           const added = await Promise.all(hosts.map(runJob));
+          // Otherwise a node that reports every addition would pass.
+          if (pauseMs === 2_000) expect(added.flat()).to.have.length(jobs * NAMES.length);
           await runtime.sleep(pauseMs + 10_000);
           for (const [i, host] of hosts.entries())
             for (const name of added[i] ?? []) {

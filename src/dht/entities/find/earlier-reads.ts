@@ -89,7 +89,8 @@ export class EarlierReads {
     if (found === undefined && freshness.alive) return found;
     const sets: Copy[] = [];
     const deadline = this.#now + freshness.waitMs;
-    // Other searches may end while the sources are asked. After the deadline, no round waits for any.
+    // Other searches may end while the sources are asked, so their reads are judged in a further round. After the deadline no
+    // source is asked, which ends the loop.
     for (let reads = earlier; reads.length > 0; reads = this.#readsOf(id).filter((read) => !seen.has(read))) {
       for (const read of reads) seen.add(read);
       const left = { ...freshness, waitMs: deadline - this.#now };
