@@ -10,6 +10,8 @@ import { Agent } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import { checkDuration, checkType } from '../base/call-options.js';
+import { badOption } from '../base/option-checks.js';
+import { checkOptionNames } from '../base/option-names.js';
 import { onAbort } from '../base/runtime/abort.js';
 import { allowFirstRequest } from '../io/sockets/first-request.js';
 import { withTrustAnchors } from '../io/sockets/trust-anchors.js';
@@ -18,10 +20,13 @@ import { connected } from './connected.js';
 import { type Endpoint, pathAt, wantsTls } from './endpoint.js';
 import { hasNoDot, isAddress } from './http.js';
 import type { HttpsAgentOptions } from './http-agent-types.js';
+import { AGENT_OPTIONS } from './node-options.js';
 import type { Pools } from './pools.js';
 import { bypassProxy, type Request, setPath } from './request-head.js';
 
 type AddRequest = (this: Agent, request: Request, options: RequestOptions) => void;
+
+const OWN_OPTIONS = ['isName', 'keyOf', 'connectTimeoutMs'] satisfies (keyof HttpsAgentOptions)[];
 
 /** Those of Node's global agent. The timeout closes the idle connections to instances that have left. */
 const DEFAULTS = { keepAlive: true, timeout: 5_000 };
@@ -30,10 +35,8 @@ const DEFAULTS = { keepAlive: true, timeout: 5_000 };
 const BACKOFF_MS = 5_000;
 
 export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOptions): Agent {
+  checkOptions(isSecure ? 'httpsAgent' : 'httpAgent', options);
   const { isName = hasNoDot, keyOf, connectTimeoutMs: timeoutMs, servername, ...ofNode } = options;
-  checkType('isName', isName, 'function');
-  checkType('keyOf', keyOf, 'function');
-  checkDuration('connectTimeoutMs', timeoutMs);
   const { runtime } = pools;
   // A proxy is for other hosts. It knows no names, and Node.js would decide about it by name and by address.
   const { proxyEnv, ...direct } = ofNode as typeof ofNode & { readonly proxyEnv?: unknown };
@@ -93,6 +96,16 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
       for (const pool of [agent, usual, secure]) Agent.prototype.destroy.call(pool);
     },
   });
+}
+
+function checkOptions(where: string, options: HttpsAgentOptions): void {
+  checkOptionNames(where, options, [...OWN_OPTIONS, ...AGENT_OPTIONS]);
+  // The interceptor has such an option.
+  if (typeof options.key === 'function')
+    throw badOption(`${where}: key is the private key of TLS; to choose the instance, use keyOf`);
+  checkType('isName', options.isName, 'function');
+  checkType('keyOf', options.keyOf, 'function');
+  checkDuration('connectTimeoutMs', options.connectTimeoutMs);
 }
 
 function poolOf(isSecure: boolean, options: object): Agent {

@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { runInThisContext } from 'node:vm';
 import { checkType } from '../base/call-options.js';
 import { DisgoverError, quote } from '../base/errors.js';
+import { badOption } from '../base/option-checks.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { signalOf, withOptions } from '../base/request-init.js';
 import { abortable } from '../base/runtime/abort.js';
@@ -71,6 +72,7 @@ export async function fetchByName(
   const other = ['bun', 'deno'].find((runtime) => runtime in process.versions);
   if (other !== undefined)
     throw new DisgoverError('UNSUPPORTED', `fetch by name needs Node.js: on ${other}, use endpoints(name)`);
+  checkInit(init);
   const given = init?.dispatcher as unknown as { dispatch: Dispatch } | undefined;
   const send: Dispatch = (request, handler) =>
     (given ?? globalDispatcher(handler)).dispatch(request, handler);
@@ -92,6 +94,14 @@ export async function fetchByName(
     onFailed(Object(error).cause);
     throw Object(error).name === 'TypeError' && cause !== undefined ? cause : error;
   }
+}
+
+/** Libraries that take a `fetch` pass it fields of their own, so only a misspelled `key` is refused. */
+function checkInit(init: unknown): void {
+  if (typeof init === 'function') throw badOption('fetch: options must be an object, got function');
+  for (const name in init as object)
+    if (name !== 'key' && /^key(?:s|of)?$/i.test(name))
+      throw badOption(`fetch: unknown option ${quote(name)} (did you mean "key"?)`);
 }
 
 /** A URL turns its host into lower case. The name as it was written comes first, if it has endpoints. */

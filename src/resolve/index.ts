@@ -3,7 +3,6 @@
 import { type CallOptions, checkCall } from '../base/call-options.js';
 import type { Runtime } from '../base/contracts/runtime.js';
 import { checkOptionNames } from '../base/option-names.js';
-import { warnOfMisspelledOptions, warnOfUnknownOptions } from '../base/process-warnings.js';
 import { abortable } from '../base/runtime/abort.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import { type ConnectOptions, connect, deferredSocket, type NodeSocket } from './connect.js';
@@ -82,19 +81,9 @@ export function resolver(directory: Directory, options: ResolverOptions = {}): R
     connect: (name, call = {}) => connect(pools, name, call),
     socket: (name, call = {}) => deferredSocket(pools, name, call),
     interceptor: (given = {}) => interceptor(pools, given),
-    httpAgent: (given = {}) => httpAgent(pools, false, checkAgent('httpAgent', given)),
-    httpsAgent: (given = {}) => httpAgent(pools, true, checkAgent('httpsAgent', given)) as HttpsAgent,
+    httpAgent: (given = {}) => httpAgent(pools, false, given),
+    httpsAgent: (given = {}) => httpAgent(pools, true, given) as HttpsAgent,
     grpc: (module, given = {}) => registerGrpc(pools, module, given),
     close: () => pools.close(),
   };
-}
-
-/** Node.js gets all options but ours, and each of its releases knows other ones. */
-function checkAgent(where: string, options: HttpsAgentOptions): HttpsAgentOptions {
-  const own = ['isName', 'keyOf', 'connectTimeoutMs'] satisfies (keyof HttpsAgentOptions)[];
-  // These are options of `interceptor` and `connect`. For Node.js, `key` is the private key of TLS.
-  const { key, timeoutMs, ...others } = options as Readonly<Record<string, unknown>>;
-  warnOfUnknownOptions(where, { timeoutMs, ...(typeof key === 'function' && { key }) }, own);
-  warnOfMisspelledOptions(where, others, own);
-  return options;
 }
