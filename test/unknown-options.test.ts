@@ -1,4 +1,4 @@
-// Every public function that takes options either refuses an unknown one, or works and warns.
+// Every public function that takes options refuses an unknown one.
 
 import { expect } from 'chai';
 import { compose } from '../arbiters/compose.js';
@@ -8,8 +8,6 @@ import { union } from '../arbiters/union.js';
 import { vectorClock } from '../arbiters/vector-clock.js';
 import { actors } from '../src/actors/index.js';
 import { type Agent, startAgent } from '../src/agent/index.js';
-import { limits } from '../src/base/limits.js';
-import { warnOfUnknownOptions } from '../src/base/process-warnings.js';
 import { AgentClient } from '../src/client/index.js';
 import { joinCluster, observeCluster } from '../src/cluster/index.js';
 import { backendOfUrl, ControlLog, controller, copyLog, etcd, sqlite } from '../src/control/index.js';
@@ -37,8 +35,8 @@ const plusBogus = <Options>(options: Options): Options => ({ ...options, bogus: 
 const id = { name: 'db' };
 const http = { host: '127.0.0.1', port: 0 };
 const nodeOptions = () => ({ transport: memory({ network: new Hub() }) });
-const runAgent = async (options: object, call = {}, close = {}) =>
-  (await startAgent({ node: nodeOptions(), http, ...options }, call)).close(close);
+const runAgent = async (options: object, call = {}) =>
+  (await startAgent({ node: nodeOptions(), http, ...options }, call)).close();
 const noRunner = { describe() {}, it() {} };
 const observe = (options: object, ofList: object) =>
   new SimulatedGroup().run(async (group) => {
@@ -137,25 +135,20 @@ describe('input that is not understood', () => {
     measureHops: () => testing.measureHops(bogus),
     'measureHops: the call': () => testing.measureHops({ nodes: 2 }, bogus),
     'runScenario: the scenario': () => testing.runScenario(bogus),
-  };
-  for (const [name, call] of Object.entries(refusing))
-    it(`is refused by ${name}`, async () => {
-      const { message } = await expectCode(Promise.resolve().then(call), 'ERR_BAD_OPTION');
-      expect(message).to.include('"bogus"');
-    });
-
-  const warning: Record<string, () => unknown> = {
     AgentClient: () => new AgentClient(plusBogus({ url: agent.http })),
     'bootstrap.retry': () => agent.node.bootstrap.retry(bogus),
     observeCluster: () => observe(bogus, {}),
     'observer.list': () => observe({}, bogus),
-    copyLog: () => expectCode(copyLog(store, store, bogus), 'ERR_BAD_OPTION'),
+    copyLog: () => copyLog(store, store, bogus),
     'ControlLog.watch': async () => {
       const own = sqlite(':memory:');
       const log = await ControlLog.open(own, { node: agent.id });
-      log.watch(bogus);
-      await log.close();
-      await own.close();
+      try {
+        log.watch(bogus);
+      } finally {
+        await log.close();
+        await own.close();
+      }
     },
     startAgent: () => runAgent(bogus),
     'startAgent: the call': () => runAgent({}, bogus),
@@ -164,7 +157,8 @@ describe('input that is not understood', () => {
       runAgent({ http: { ...http, tokens: [plusBogus({ token: 'x'.repeat(16), scopes: ['read'] })] } }),
     'startAgent: dns.alsoAt': () => runAgent({ dns: { ...http, alsoAt: [plusBogus(http)] } }),
     'agent.reload': () => agent.reload(plusBogus({ node: nodeOptions(), http })),
-    'agent.close': () => runAgent({}, {}, bogus),
+    close: () => agent.node.close(bogus),
+    'agent.close': () => agent.close(bogus),
     VirtualRuntime: () => new testing.VirtualRuntime(bogus),
     'VirtualRuntime.run': () => new testing.VirtualRuntime().run(() => {}, bogus),
     SimulatedNetwork: () => new testing.SimulatedNetwork(new testing.VirtualRuntime(), bogus),
@@ -173,53 +167,35 @@ describe('input that is not understood', () => {
     backendSuite: () => testing.backendSuite(noRunner, () => expect.fail(), bogus),
     transportSuite: () => testing.transportSuite(noRunner, () => expect.fail(), bogus),
   };
-  for (const [name, call] of Object.entries(warning))
-    it(`causes a warning in ${name}`, () => expectOneWarning(call, 'ERR_UNKNOWN_OPTION', '"bogus"'));
+  for (const [name, call] of Object.entries(refusing))
+    it(`is refused by ${name}`, async () => {
+      const { message } = await expectCode(Promise.resolve().then(call), 'ERR_BAD_OPTION');
+      expect(message).to.include('"bogus"');
+    });
 
   for (const [name, { value: method }] of Object.entries(
     Object.getOwnPropertyDescriptors(AgentClient.prototype),
   )) {
     if (name === 'constructor' || typeof method !== 'function') continue;
-    it(`causes a warning in ${name} of the client`, () => {
+    it(`is refused by ${name} of the client`, async () => {
       const first = ['forget', 'service', 'instances'].includes(name) ? 'db' : id;
-      const options = plusBogus({ signal: AbortSignal.abort() });
+      const given = [...Array(name === 'forget' ? 1 : method.length).fill(first), bogus];
       const call = async () =>
-        (
-          (await Reflect.apply(method, client, [
-            ...Array(method.length).fill(first),
-            options,
-          ])) as AsyncIterator<unknown>
-        ).next();
-      return expectOneWarning(
-        () => call().catch(() => {}),
-        'ERR_UNKNOWN_OPTION',
-        `.${name}: unknown option "bogus"`,
-      );
+        ((await Reflect.apply(method, client, given)) as AsyncIterator<unknown>).next();
+      const { message } = await expectCode(call(), 'ERR_BAD_OPTION');
+      expect(message).to.include(`.${name}: unknown option "bogus"`);
     });
   }
 
   for (const load of [loadIdentity, openIdentity, loadSecrets, loadSecretRing])
-    it(`causes a warning in ${load.name}`, () =>
-      withDataFolder((folder) => {
-        const call = () => load(`${folder}/key`, { [load.name]: 1 }).catch(() => {});
-        return expectOneWarning(call, 'ERR_UNKNOWN_OPTION', `"${load.name}"`);
+    it(`is refused by ${load.name}`, () =>
+      withDataFolder(async (folder) => {
+        await expectCode(load(`${folder}/key`, bogus), 'ERR_BAD_OPTION');
       }));
 
   const register = async (contact: object, options: object = {}) =>
     (await client.register({ ...contact }, options)).release();
   const mistakes: readonly (readonly [what: string, call: () => unknown, code: string, remedy: string])[] = [
-    [
-      'ttl as an option of register',
-      () => register(id, { ttl: 5 }),
-      'UNKNOWN_OPTION',
-      'ttlMs in milliseconds',
-    ],
-    [
-      'ttlMs as an option of put',
-      () => client.put(id, { ttlMs: 5_000 } as never),
-      'UNKNOWN_OPTION',
-      'ttl in seconds',
-    ],
     ['a ttl in quotes', () => register({ ...id, ttl: '5' }), 'BAD_TTL', 'number of seconds'],
     ['a mistyped name', () => register({ naem: 'db' }), 'UNKNOWN_FIELD', 'set name'],
     ['a name in place of an id', () => client.deregister('cart/ada'), 'NOT_FOUND', '{ name: "cart/ada" }'],
@@ -235,14 +211,6 @@ describe('input that is not understood', () => {
       'UNKNOWN_OPTION',
       'keyOf',
     ],
-    [
-      'a mistyped option of a reloaded node',
-      () => agent.reload({ node: { ...nodeOptions(), seed: [] } as never, http }),
-      'UNKNOWN_OPTION',
-      '"seeds"',
-    ],
-    ['a mistyped value of joins', () => runAgent({ joins: 'Manual' }), 'BAD_OPTION', '"manual"'],
-    ['manual joins without a controller', () => runAgent({ joins: 'manual' }), 'BAD_OPTION', 'set control'],
   ];
   for (const [what, call, code, remedy] of mistakes)
     it(`has its remedy named: ${what}`, () => expectOneWarning(call, `ERR_${code}`, remedy));
@@ -253,17 +221,9 @@ describe('input that is not understood', () => {
     await expectCode(client.report(id, plusBogus({ status: 'passing' })), 'ERR_UNKNOWN_FIELD');
   });
 
-  it('causes a bounded number of warnings, each of them once', async () => {
-    const warnings = await warningsDuring(() => {
-      for (let i = 0; i < 100; i++) warnOfUnknownOptions('flood', { [`option${i >> 1}`]: 1 }, []);
-    });
-    expect(warnings).to.have.length(limits.warningsOfACode);
-    expect(new Set(warnings.map(String)).size).to.equal(warnings.length);
-  });
-
-  it('does not include undefined values, events, options of Node.js or fields of an arbiter', async () => {
+  it('does not include undefined values, options of Node.js or fields of an arbiter', async () => {
     const warnings = await warningsDuring(async () => {
-      await runAgent({ unset: undefined }, {}, 'SIGTERM');
+      await runAgent({ unset: undefined });
       names().httpsAgent({ key: 'pem', keepAlive: true, timeout: 1, maxSockets: 1, servername: 'db' });
       await register({ service: 'db', ttl: 5, zone: 'a' });
     });

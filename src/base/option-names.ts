@@ -12,12 +12,15 @@ export function unknownName(what: string, name: string, known: readonly string[]
   return `unknown ${what} ${quote(name)}${hint}; known: ${known.join(', ')}`;
 }
 
-/** Requires a plain object with only known fields. @throws DisgoverError `ERR_BAD_OPTION`. */
+/**
+ * Requires a plain object with only known fields. A field whose value is `undefined` counts as absent.
+ * @throws DisgoverError `ERR_BAD_OPTION`.
+ */
 export function checkOptionNames(where: string, value: unknown, known: readonly string[]): void {
   if (typeName(value) !== 'object')
     throw new DisgoverError('BAD_OPTION', `${where}: options must be an object, got ${typeName(value)}`);
-  for (const name of Object.keys(value as object))
-    if (!known.includes(name))
+  for (const [name, given] of Object.entries(value as object))
+    if (given !== undefined && !known.includes(name))
       throw new DisgoverError('BAD_OPTION', `${where}: ${unknownName('option', name, known)}`);
 }
 

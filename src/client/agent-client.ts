@@ -4,7 +4,7 @@ import type { ContactArgument } from '../base/contracts/contact.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { isWholeId } from '../base/id/whole-id.js';
-import { warnOfUnknownOptions } from '../base/process-warnings.js';
+import { checkOptionNames } from '../base/option-names.js';
 import type { Twin } from '../cluster/index.js';
 import type { Member } from '../cluster/member.js';
 import type { BootstrapReport } from '../dht/join-report.js';
@@ -12,6 +12,7 @@ import type { LookupTrace } from '../dht/kademlia/lookup/trace.js';
 import type { RoutingHealth } from '../dht/kademlia/routing/health-report.js';
 import type { Snapshot } from '../node/snapshot.js';
 import { AgentError } from './agent-error.js';
+import { checkCallOptions } from './check-options.js';
 import {
   type AgentClientOptions,
   type CallOptions,
@@ -24,7 +25,7 @@ import type { AgentChange, Entry, HealthFilter } from './entry.js';
 import type { AgentWarning, Reloaded } from './operations.js';
 import { type CheckResult, type PutOptions, put, type Report } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
-import { warnOfBareName, warnOfContact, warnOfMiss, warnOfOptions, warnOfTtl } from './warnings.js';
+import { warnOfBareName, warnOfContact, warnOfMiss, warnOfTtl } from './warnings.js';
 import { type WatchOptions, watch } from './watch.js';
 
 export interface FindOptions extends HealthFilter, CallOptions {
@@ -142,8 +143,8 @@ export class AgentClient {
 
   /** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`. */
   constructor(options: AgentClientOptions | string | URL = {}) {
-    warnOfUnknownOptions('AgentClient', options, ['url', 'token', 'timeoutMs', 'fetch']);
     const isUrl = typeof options === 'string' || options instanceof URL;
+    if (!isUrl) checkOptionNames('AgentClient', options, ['url', 'token', 'timeoutMs', 'fetch']);
     this.#connection = new Connection(isUrl ? { url: String(options) } : options);
   }
 
@@ -153,7 +154,7 @@ export class AgentClient {
 
   /** The contact of an id, given as text, as bytes or as `{ name }`. Undefined if there is none. */
   async find<Data = unknown>(id: IdInput, options: FindOptions = {}): Promise<Entry<Data> | undefined> {
-    warnOfOptions('find', options, 'fresh', 'alive', 'maxAgeMs', 'health', 'onMiss');
+    checkCallOptions('find', options, 'fresh', 'alive', 'maxAgeMs', 'health', 'onMiss');
     const { fresh, alive, maxAgeMs, health, onMiss, ...call } = options;
     if (maxAgeMs !== undefined && !(typeof maxAgeMs === 'number' && maxAgeMs >= 0))
       throw new DisgoverError('BAD_DURATION', `maxAgeMs: 0 ms or more, got ${shown(maxAgeMs)}`);
@@ -167,13 +168,13 @@ export class AgentClient {
 
   /** Looks an id up in the network and reports each node that was asked. */
   async trace(id: IdInput, call: CallOptions = {}): Promise<LookupTrace> {
-    warnOfOptions('trace', call);
+    checkCallOptions('trace', call);
     return this.#lookUp(`trace/${segment(id)}`, call);
   }
 
   /** All contacts that living members have registered, sorted by id. `timeoutMs` applies to each page. */
   async *list<Data = unknown>(options: Omit<PageOptions, 'cursor'> = {}): AsyncGenerator<Entry<Data>, void> {
-    warnOfOptions('list', options, 'service', 'where', 'health', 'limit');
+    checkCallOptions('list', options, 'service', 'where', 'health', 'limit');
     let cursor: string | undefined;
     do {
       const { contacts, next } = await this.#page<Data>({ ...options, cursor });
@@ -183,8 +184,8 @@ export class AgentClient {
   }
 
   /** One page of `list()`, with the cursor of the next page. */
-  page<Data = unknown>(options: PageOptions = {}): Promise<ContactPage<Data>> {
-    warnOfOptions('page', options, 'service', 'where', 'health', 'limit', 'cursor');
+  async page<Data = unknown>(options: PageOptions = {}): Promise<ContactPage<Data>> {
+    checkCallOptions('page', options, 'service', 'where', 'health', 'limit', 'cursor');
     return this.#page(options);
   }
 
@@ -203,7 +204,7 @@ export class AgentClient {
     contact: ContactArgument<unknown, string>,
     options: RegisterOptions = {},
   ): Promise<Registration> {
-    warnOfOptions(
+    checkCallOptions(
       'register',
       options,
       'ttlMs',
@@ -221,7 +222,7 @@ export class AgentClient {
 
   /** Registers a contact until `deregister`. It outlives this program, and a restart with a data directory. */
   async put(contact: ContactArgument<unknown, string>, options: PutOptions = {}): Promise<Entry> {
-    warnOfOptions('put', options, 'check', 'checks', 'standby', 'onWarning');
+    checkCallOptions('put', options, 'check', 'checks', 'standby', 'onWarning');
     warnOfContact(contact, options.onWarning);
     return (await put(this.#connection, contact, options)).contact;
   }
@@ -232,7 +233,7 @@ export class AgentClient {
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` if a program hosts it with the library.
    */
   async deregister(id: IdInput, options: DeregisterOptions = {}): Promise<boolean> {
-    warnOfOptions('deregister', options, 'all');
+    checkCallOptions('deregister', options, 'all');
     const { all, ...call } = options;
     const query = { all: all || undefined };
     return this.#isFound(id, `contacts/${segment(id)}`, { ...call, method: 'DELETE', query });
@@ -243,7 +244,7 @@ export class AgentClient {
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` unless this agent hosts it.
    */
   async startMaintenance(id: IdInput, options: MaintenanceOptions = {}): Promise<boolean> {
-    warnOfOptions('startMaintenance', options, 'reason');
+    checkCallOptions('startMaintenance', options, 'reason');
     const { reason, ...call } = options;
     const path = `contacts/${segment(id)}/maintenance`;
     return this.#isFound(id, path, { ...call, method: 'PUT', query: { reason: reason || undefined } });
@@ -251,13 +252,13 @@ export class AgentClient {
 
   /** Resolves and rejects as `startMaintenance`. */
   async endMaintenance(id: IdInput, call: CallOptions = {}): Promise<boolean> {
-    warnOfOptions('endMaintenance', call);
+    checkCallOptions('endMaintenance', call);
     return this.#isFound(id, `contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' });
   }
 
   /** Takes all present and later contacts of this agent out of lists and finds. Needs the scope `write`. */
   async startAgentMaintenance(options: MaintenanceOptions = {}): Promise<void> {
-    warnOfOptions('startAgentMaintenance', options, 'reason');
+    checkCallOptions('startAgentMaintenance', options, 'reason');
     const { reason, ...call } = options;
     const query = { reason: reason || undefined };
     await this.#connection.json('maintenance', { ...call, method: 'PUT', query });
@@ -265,26 +266,26 @@ export class AgentClient {
 
   /** Contacts with a maintenance of their own stay in it. */
   async endAgentMaintenance(call: CallOptions = {}): Promise<void> {
-    warnOfOptions('endAgentMaintenance', call);
+    checkCallOptions('endAgentMaintenance', call);
     await this.#connection.json('maintenance', { ...call, method: 'DELETE' });
   }
 
   /** The registrations of this agent, also failing ones and standbys that no list shows. */
   async hosted(call: CallOptions = {}): Promise<readonly Entry[]> {
-    warnOfOptions('hosted', call);
+    checkCallOptions('hosted', call);
     return (await this.#connection.json<{ contacts: Entry[] }>('hosted', { ...call, field: 'contacts' }))
       .contacts;
   }
 
   /** Makes the agent read its configuration again. Needs the scope `admin`. @throws AgentError `ERR_RELOAD_FAILED`. */
   async reload(call: CallOptions = {}): Promise<Reloaded> {
-    warnOfOptions('reload', call);
+    checkCallOptions('reload', call);
     return this.#connection.json<Reloaded>('reload', { ...call, method: 'POST', field: 'needsRestart' });
   }
 
   /** The checks of a contact. Undefined unless this agent hosts it. */
   async checks(id: IdInput, call: CallOptions = {}): Promise<readonly CheckResult[] | undefined> {
-    warnOfOptions('checks', call);
+    checkCallOptions('checks', call);
     return unlessUnknown(this.#field(`contacts/${segment(id)}/checks`, 'checks', call), () =>
       warnOfBareName(id),
     );
@@ -292,12 +293,12 @@ export class AgentClient {
 
   /** Sets the status of a TTL check until the next report or renewal. False if this agent lacks it. */
   async report(id: IdInput, report: Report, call: CallOptions = {}): Promise<boolean> {
-    warnOfOptions('report', call);
+    checkCallOptions('report', call);
     return this.#isFound(id, `contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report });
   }
 
   async services(options: HealthFilter & CallOptions = {}): Promise<readonly ServiceSummary[]> {
-    warnOfOptions('services', options, 'health');
+    checkCallOptions('services', options, 'health');
     const { health, ...call } = options;
     return this.#field('services', 'services', { ...call, query: { health } });
   }
@@ -307,13 +308,13 @@ export class AgentClient {
     service: string,
     options: HealthFilter & CallOptions = {},
   ): Promise<readonly Entry<Data>[]> {
-    warnOfOptions('instances', options, 'health');
+    checkCallOptions('instances', options, 'health');
     return (await this.#service<Data>(service, options)).instances;
   }
 
   /** The instances, and which of them are near the agent by `prefer`: tag names, by default the agent's. */
-  service<Data = unknown>(name: string, options: ServiceOptions = {}): Promise<Service<Data>> {
-    warnOfOptions('service', options, 'health', 'prefer');
+  async service<Data = unknown>(name: string, options: ServiceOptions = {}): Promise<Service<Data>> {
+    checkCallOptions('service', options, 'health', 'prefer');
     return this.#service(name, options);
   }
 
@@ -328,8 +329,8 @@ export class AgentClient {
     });
   }
 
-  members(call: CallOptions = {}): Promise<Members> {
-    warnOfOptions('members', call);
+  async members(call: CallOptions = {}): Promise<Members> {
+    checkCallOptions('members', call);
     return this.#connection.json('members', { ...call, field: 'members' });
   }
 
@@ -339,26 +340,26 @@ export class AgentClient {
    * @throws AgentError `ERR_MEMBER_NOT_FOUND`, `ERR_AMBIGUOUS_NAME`.
    */
   async forget(name?: string, call: CallOptions = {}): Promise<readonly ContactId[]> {
-    warnOfOptions('forget', call);
+    checkCallOptions('forget', call);
     const path = name === undefined ? 'members/forget' : `members/forget/${nameSegment(name)}`;
     return this.#field(path, 'forgotten', { ...call, method: 'POST' });
   }
 
   /** How the agent's node has found other nodes, or why it has found none. */
-  bootstrap(call: CallOptions = {}): Promise<BootstrapReport> {
-    warnOfOptions('bootstrap', call);
+  async bootstrap(call: CallOptions = {}): Promise<BootstrapReport> {
+    checkCallOptions('bootstrap', call);
     return this.#connection.json('bootstrap', { ...call, field: 'seeds' });
   }
 
   /** The routing table of the agent's node, and the size of each of its collections. */
-  routing(call: CallOptions = {}): Promise<Routing> {
-    warnOfOptions('routing', call);
+  async routing(call: CallOptions = {}): Promise<Routing> {
+    checkCallOptions('routing', call);
     return this.#connection.json('routing', { ...call, field: 'snapshot' });
   }
 
   /** The control plane, which decides which nodes are members. */
-  control(call: CallOptions = {}): Promise<Control> {
-    warnOfOptions('control', call);
+  async control(call: CallOptions = {}): Promise<Control> {
+    checkCallOptions('control', call);
     return this.#connection.json('control', { ...call, field: 'state' });
   }
 
@@ -369,21 +370,21 @@ export class AgentClient {
   async log(
     options: CallOptions & { readonly after?: number; readonly latest?: number } = {},
   ): Promise<readonly Decision[]> {
-    warnOfOptions('log', options, 'after', 'latest');
+    checkCallOptions('log', options, 'after', 'latest');
     const { after = 0, latest, ...call } = options;
     const query = { after, limit: latest ?? 1_000, latest: latest === undefined ? undefined : true };
     return this.#field('log', 'entries', { ...call, query });
   }
 
   /** The replica groups of the members. */
-  orders(call: CallOptions = {}): Promise<Orders> {
-    warnOfOptions('orders', call);
+  async orders(call: CallOptions = {}): Promise<Orders> {
+    checkCallOptions('orders', call);
     return this.#connection.json('orders', { ...call, field: 'orders' });
   }
 
   /** The order that is responsible for an id, and its herald. */
-  where(id: IdInput, call: CallOptions = {}): Promise<Place> {
-    warnOfOptions('where', call);
+  async where(id: IdInput, call: CallOptions = {}): Promise<Place> {
+    checkCallOptions('where', call);
     return this.#connection.json(`where/${segment(id)}`, { ...call, field: 'shard' });
   }
 
@@ -392,29 +393,29 @@ export class AgentClient {
    * text may also be the name of a member or guest, or the start of its id.
    * @throws AgentError `ERR_MEMBER_NOT_FOUND`, `ERR_AMBIGUOUS_NAME`.
    */
-  approve(
+  async approve(
     id: IdInput,
     call: CallOptions = {},
   ): Promise<{ readonly node: ContactId; readonly member: number }> {
-    warnOfOptions('approve', call);
+    checkCallOptions('approve', call);
     return this.#decide('approve', id, call);
   }
 
   /** Keeps a node out until it is approved. */
-  deny(id: IdInput, call: CallOptions = {}): Promise<{ readonly node: ContactId }> {
-    warnOfOptions('deny', call);
+  async deny(id: IdInput, call: CallOptions = {}): Promise<{ readonly node: ContactId }> {
+    checkCallOptions('deny', call);
     return this.#decide('deny', id, call);
   }
 
   /** Excludes a member until it is approved again. */
-  remove(id: IdInput, call: CallOptions = {}): Promise<{ readonly node: ContactId }> {
-    warnOfOptions('remove', call);
+  async remove(id: IdInput, call: CallOptions = {}): Promise<{ readonly node: ContactId }> {
+    checkCallOptions('remove', call);
     return this.#decide('remove', id, call);
   }
 
   /** Begins a new epoch of the log, and resolves to its number. Needs a controller, and the scope `admin`. */
   async newEpoch(call: CallOptions = {}): Promise<number> {
-    warnOfOptions('newEpoch', call);
+    checkCallOptions('newEpoch', call);
     return this.#field('control/epoch', 'epoch', { ...call, method: 'POST' });
   }
 
@@ -431,7 +432,7 @@ export class AgentClient {
 
   /** Resolves also if the agent is not ready: see `status`. Rejects while the agent starts or ends. */
   async health(call: CallOptions = {}): Promise<Health> {
-    warnOfOptions('health', call);
+    checkCallOptions('health', call);
     const request = { ...call, field: 'status', accepts: UNAVAILABLE };
     const health = await this.#connection.json<Health>('health', request);
     const answer = { status: UNAVAILABLE, requestId: undefined };
@@ -447,7 +448,7 @@ export class AgentClient {
    * `health` adds changes of the type `health`, and `unhealthy` to `all`.
    */
   watch(options: ContactFilter & WatchOptions = {}): AsyncIterableIterator<AgentChange, undefined> {
-    warnOfOptions('watch', options, 'service', 'where', 'health', 'after', 'onConnect', 'onRetry');
+    checkCallOptions('watch', options, 'service', 'where', 'health', 'after', 'onConnect', 'onRetry');
     return watch(this.#connection, filter(options), options);
   }
 

@@ -4,24 +4,10 @@ import { DisgoverError, quote, shown } from '../base/errors.js';
 import { contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { bareNameText, looksLikeName, nameMeantBy } from '../base/id/name.js';
 import { misplacedAddress } from '../base/misplaced-address.js';
-import { warnOfUnknownOptions, warnOnce } from '../base/process-warnings.js';
+import { warnOnce } from '../base/process-warnings.js';
 import { type AgentError, NameOfService } from './agent-error.js';
 
-const CALL = ['signal', 'timeoutMs'];
 const CONTACT_FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'checks', 'standby'];
-const LIFETIMES =
-  'for a lifetime, give register the option ttlMs in milliseconds, or the contact a ttl in seconds';
-
-/** `own`: the options of the method, besides those of every call. */
-export function warnOfOptions<Options>(
-  method: string,
-  options: Options,
-  ...own: (keyof Options & string)[]
-): void {
-  warnOfUnknownOptions(`AgentClient.${method}`, options, [...own, ...CALL], (name) =>
-    /^(?:ttl|lease)/i.test(name) ? LIFETIMES : undefined,
-  );
-}
 
 export function warnOfContact(
   contact: unknown,

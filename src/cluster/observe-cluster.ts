@@ -3,7 +3,7 @@
 import type { Contact } from '../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
-import { warnOfUnknownOptions } from '../base/process-warnings.js';
+import { checkOptionNames } from '../base/option-names.js';
 import { abortable } from '../base/runtime/abort.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
@@ -78,7 +78,7 @@ export class ClusterObserver implements Extension {
 
   /** Like `cluster.list()`. */
   list(options: { readonly where?: (contact: Contact) => boolean } = {}): readonly Contact[] {
-    warnOfUnknownOptions('observer.list', options, ['where']);
+    checkOptionNames('observer.list', options, ['where']);
     const contacts = this.#list.contacts();
     return typeof options?.where === 'function' ? contacts.filter(options.where) : contacts;
   }
@@ -161,7 +161,7 @@ export async function observeCluster(
   node: Disgover,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<ClusterObserver | undefined> {
-  warnOfUnknownOptions('observeCluster', options, ['signal']);
+  checkOptionNames('observeCluster', options, ['signal']);
   const { signal } = options;
   checkNode('observeCluster', node);
   signal?.throwIfAborted();

@@ -12,7 +12,7 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, Refusal } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
-import { warnOfUnknownOptions } from '../base/process-warnings.js';
+import { checkOptionNames } from '../base/option-names.js';
 import { withTimeout } from '../base/runtime/abort.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import { ignoresVisit } from '../net/extensions.js';
@@ -64,7 +64,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     bytes: Uint8Array | undefined,
     how: AskOptions = {},
   ): Promise<Uint8Array | undefined> {
-    warnOfUnknownOptions('ask', how, ['signal', 'timeoutMs', 'anew', 'visit']);
+    checkOptionNames('ask', how, ['signal', 'timeoutMs', 'anew', 'visit']);
     const { signal, timeoutMs, anew = false, visit = false } = how;
     const { tag } = this.#extension;
     if (bytes !== undefined && bytes.length > limits.partsBytes)
@@ -94,7 +94,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   }
 
   gone(contact: Contact, how: { readonly isSilent?: boolean } = {}): void {
-    warnOfUnknownOptions('gone', how, ['isSilent']);
+    checkOptionNames('gone', how, ['isSilent']);
     const { isSilent = false } = how;
     const { routing, contacts, liveness, majority, options } = this.#engine;
     const node = EncodedContact.from(contact);

@@ -2,7 +2,7 @@
 
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
 import { checkInteger } from '../base/option-checks.js';
-import { warnOfUnknownOptions } from '../base/process-warnings.js';
+import { checkOptionNames } from '../base/option-names.js';
 import { SeededRandom } from './seeded-random.js';
 import { TimerHeap } from './timer-heap.js';
 
@@ -46,7 +46,7 @@ export class VirtualRuntime implements Runtime {
 
   /** @throws DisgoverError `ERR_BAD_OPTION` */
   constructor(options: VirtualRuntimeOptions = {}) {
-    warnOfUnknownOptions('VirtualRuntime', options, ['seed', 'epochMs']);
+    checkOptionNames('VirtualRuntime', options, ['seed', 'epochMs']);
     const { seed = 1, epochMs = 1_767_225_600_000 } = options;
     checkInteger('seed', seed, 0, Number.MAX_SAFE_INTEGER);
     this.seed = seed;
@@ -112,7 +112,7 @@ export class VirtualRuntime implements Runtime {
    * is left while the promise is pending, or after `maxMs`.
    */
   async run<T>(task: PromiseLike<T> | (() => T | PromiseLike<T>), options: RunOptions = {}): Promise<T> {
-    warnOfUnknownOptions('VirtualRuntime.run', options, ['maxMs']);
+    checkOptionNames('VirtualRuntime.run', options, ['maxMs']);
     const { maxMs = 3_600_000 } = options;
     const startMs = this.#now;
     let isSettled = false;

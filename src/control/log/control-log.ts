@@ -7,7 +7,6 @@ import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { warnOfUnknownOptions } from '../../base/process-warnings.js';
 import { AbortScope } from '../../base/runtime/abort.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -264,7 +263,7 @@ export class ControlLog {
    * an error.
    */
   watch(options: ReadLogOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    warnOfUnknownOptions('ControlLog.watch', options, ['after', 'signal']);
+    checkOptionNames('ControlLog.watch', options, ['after', 'signal']);
     return this.#follower.read(options);
   }
 

@@ -1,6 +1,6 @@
 // Runs a scenario: forms the network, plays the workload and the faults, and summarises the result.
 
-import { warnOfUnknownOptions } from '../../base/process-warnings.js';
+import { checkOptionNames } from '../../base/option-names.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { MAX_RUN_MS } from '../check.js';
@@ -48,7 +48,7 @@ export async function runScenario(
   scenario: Scenario,
   options: RunScenarioOptions = {},
 ): Promise<ScenarioResult> {
-  warnOfUnknownOptions('runScenario', options, ['onProgress', 'signal']);
+  checkOptionNames('runScenario', options, ['onProgress', 'signal']);
   const { onProgress = () => {}, signal } = options;
   const resolved = resolveScenario(scenario);
   signal?.throwIfAborted();

@@ -1,12 +1,11 @@
 // Connects a node to its first peers. Reads the seed sources and passes their seeds to `Join`.
 
-import { type CallOptions, NO_OPTIONS } from '../../../base/call-options.js';
+import { type CallOptions, checkCall, NO_OPTIONS } from '../../../base/call-options.js';
 import type { Seed, SourceContext } from '../../../base/contracts/bootstrap-source.js';
 import type { TransportInfo } from '../../../base/contracts/transport.js';
 import type { DisgoverError } from '../../../base/errors.js';
 import { joinBytes, utf8 } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
-import { warnOfUnknownOptions } from '../../../base/process-warnings.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
 import type { Alarm } from '../../../base/runtime/alarms.js';
 import { shuffled } from '../../../base/runtime/random.js';
@@ -134,9 +133,8 @@ export class Bootstrap implements BootstrapView {
     this.#join.setSeeds(SEEDS_OPTION_ORIGIN, shuffled(runtime, targets));
   }
 
-  retry(options: CallOptions = NO_OPTIONS): Promise<void> {
-    warnOfUnknownOptions('bootstrap.retry', options, ['signal']);
-    const { signal } = options;
+  async retry(options: CallOptions = NO_OPTIONS): Promise<void> {
+    const { signal } = checkCall('bootstrap.retry', options);
     return this.#join.askAllSeeds(signal);
   }
 

@@ -246,18 +246,12 @@ describe('Registrar', () => {
         expect(await found(nodes, id)).to.equal(1);
       }));
 
-    it('withdraws nothing with withdraw: false, and ignores a signal name or null as options', async () => {
-      for (const [options, data] of [
-        [{ withdraw: false }, 1],
-        ['SIGTERM', undefined],
-        [null, undefined],
-      ])
-        await closing({}, async (nodes, host) => {
-          await host.register({ id, data: 1 });
-          await host.close(options as never);
-          expect(await found(nodes, id)).to.equal(data);
-        });
-    });
+    it('withdraws nothing with withdraw: false', () =>
+      closing({}, async (nodes, host) => {
+        await host.register({ id, data: 1 });
+        await host.close({ withdraw: false });
+        expect(await found(nodes, id)).to.equal(1);
+      }));
 
     it('does not withdraw an entity that has moved to another host', () =>
       closing({}, async (nodes, host) => {
