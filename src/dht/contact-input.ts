@@ -1,6 +1,6 @@
 // Reads the contacts that the application passes. It uses property descriptors, so getters never run.
 
-import { mayHoldProxy } from '#platform';
+import { mayBeProxy } from '#platform';
 import type { GivenContact } from '../base/contracts/contact.js';
 import { DisgoverError, typeName } from '../base/errors.js';
 import { idOf, nameIn } from '../base/id/contact-id.js';
@@ -85,15 +85,12 @@ function withFields(object: object, fields: Fields): object {
 
 /**
  * Copies plain data, because the application may change its object later. Returns `undefined` if the value is not
- * plain data. The caller must then copy it by encoding it, which costs far more (bench: `memory --loop`).
+ * plain data, or too large for a contact. The caller must then encode it, which costs far more (bench: `memory --loop`).
  */
 export function copyOfPlain(value: unknown): object | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
-  try {
-    return mayHoldProxy(value) ? undefined : deepCopy(value, limits.jsonDepth);
-  } catch {
-    return undefined; // The value contains a cycle.
-  }
+  // Each value takes at least one byte.
+  return deepCopy(value, limits.jsonDepth, { values: limits.contactBytes });
 }
 
 /** Finds a getter without running it, at a tenth of the cost of a descriptor. */
@@ -101,31 +98,41 @@ const { __lookupGetter__: getterOf } = Object.prototype as unknown as {
   readonly __lookupGetter__: (this: object, key: string) => unknown;
 };
 
+/** How many more values may be copied. */
+interface Room {
+  values: number;
+}
+
 /**
- * A deep copy, or `undefined` if the value is nested deeper than `maxDepth` or contains a class instance, an
- * accessor, an `undefined` or a sparse array.
+ * A deep copy, or `undefined` if the value is nested deeper than `maxDepth`, exceeds the room, or contains a Proxy, a
+ * class instance, an accessor, an `undefined` or a sparse array.
  */
-function deepCopy(value: object, maxDepth: number): object | undefined {
-  if (maxDepth === 0 || !isPlainContainer(value)) return undefined;
+function deepCopy(value: object, maxDepth: number, room: Room): object | undefined {
+  if (maxDepth === 0 || mayBeProxy(value) || !isPlainContainer(value, room)) return undefined;
   const copy = (Array.isArray(value) ? [...value] : { ...value }) as Fields;
   for (const key in copy) {
     const child = copy[key];
     if (typeof child !== 'object' || child === null) continue;
-    const childCopy = deepCopy(child, maxDepth - 1);
+    const childCopy = deepCopy(child, maxDepth - 1, room);
     if (childCopy === undefined) return undefined;
     copy[key] = childCopy;
   }
   return copy;
 }
 
-/** Whether the value is a plain object or an array without holes, and has no accessor and no `undefined`. */
-function isPlainContainer(value: object): boolean {
+/**
+ * Whether the value is a plain object or an array without holes, and has no accessor and no `undefined`. Its values
+ * must fit into the room, which they then take.
+ */
+function isPlainContainer(value: object, room: Room): boolean {
   const isArray = Array.isArray(value);
   const plainPrototype = isArray ? Array.prototype : Object.prototype;
   if (Object.getPrototypeOf(value) !== plainPrototype) return false;
+  // The loop would begin by listing all indexes.
+  if (isArray && value.length > room.values) return false;
   let keyCount = 0;
   for (const key in value) {
-    if (getterOf.call(value, key) !== undefined) return false;
+    if (--room.values < 0 || getterOf.call(value, key) !== undefined) return false;
     // A property that reads as `undefined` may be an accessor with only a setter, which the check above misses.
     if ((value as Fields)[key] === undefined) return false;
     keyCount++;

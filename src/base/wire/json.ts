@@ -1,6 +1,6 @@
 // The JSON part of a contact: validation, canonical encoding and strict parsing.
 
-import { mayHoldProxy } from '#platform';
+import { mayBeProxy } from '#platform';
 import { quote, Refusal, typeName } from '../errors.js';
 import { equalBytes, textOf, utf8 } from '../id/bytes.js';
 import { limits } from '../limits.js';
@@ -25,6 +25,9 @@ interface Writing {
   readonly above: object[];
   /** The most keys of an object, or items of an array. */
   readonly maxEntries: number;
+  /** How many more characters may be written. It is checked at each value, so a huge input is never read to its end. */
+  room: number;
+  mayHaveProxy: boolean;
 }
 
 /**
@@ -32,10 +35,14 @@ interface Writing {
  * Undefined properties are omitted. Other values that JSON would silently drop or change are refused.
  */
 export function canonicalJson(value: unknown): string | Refusal {
-  return refusalOf(() => write(value, '', 0, { above: [], maxEntries: limits.largeSetEntries }));
+  const writing = { above: [], maxEntries: limits.largeSetEntries, room: Infinity, mayHaveProxy: false };
+  return refusalOf(() => write(value, '', 0, writing));
 }
 
-/** The canonical JSON of an object without the `omitted` keys, such as a contact without its id. */
+/**
+ * The canonical JSON of a contact without the `omitted` keys, such as its id. Refuses it as soon as it is larger than
+ * any contact can be.
+ */
 export function canonicalJsonWithout(
   omitted: readonly string[],
   object: object,
@@ -43,8 +50,14 @@ export function canonicalJsonWithout(
 ): string | Refusal {
   return refusalOf(() => {
     if (Array.isArray(object)) throw new Refusal('BAD_CONTACT', 'expected object, got array');
-    const text = writeObject(object, '', 0, { above: [object], maxEntries }, omitted);
-    checkNoProxy(object);
+    const writing = {
+      above: [object],
+      maxEntries,
+      room: limits.largeSetBytes,
+      mayHaveProxy: mayBeProxy(object),
+    };
+    const text = writeObject(object, '', 0, writing, omitted);
+    if (writing.mayHaveProxy) checkNoProxy(object);
     return text;
   });
 }
@@ -186,18 +199,21 @@ function refusalOf<Result>(run: () => Result): Result | Refusal {
 function write(value: unknown, path: string, depth: number, writing: Writing): string {
   switch (typeof value) {
     case 'string':
-      if (value.length <= limits.jsonStringBytes && AS_IT_IS.test(value)) return `"${value}"`;
+      if (value.length <= limits.jsonStringBytes && AS_IT_IS.test(value))
+        return counted(`"${value}"`, path, writing);
       checkString(value, path);
-      return JSON.stringify(value);
+      return counted(JSON.stringify(value), path, writing);
     case 'number':
       checkNumber(value, path);
-      return String(value);
+      return counted(String(value), path, writing);
     case 'boolean':
-      return value ? 'true' : 'false';
+      return counted(value ? 'true' : 'false', path, writing);
     case 'object':
-      if (value === null) return 'null';
+      if (value === null) return counted('null', path, writing);
       if (writing.above.includes(value)) throw new Refusal('NOT_SERIALIZABLE', `cycle at ${shown(path)}`);
       checkDepth(depth + 1, path);
+      counted('', path, writing);
+      writing.mayHaveProxy ||= mayBeProxy(value);
       writing.above.push(value);
       try {
         return Array.isArray(value)
@@ -212,6 +228,14 @@ function write(value: unknown, path: string, depth: number, writing: Writing): s
         `${shown(path)} is ${value === undefined ? '' : 'a '}${typeof value}`,
       );
   }
+}
+
+/** Takes the room for the text, and for the one comma, colon or bracket that goes with it. */
+function counted(text: string, path: string, writing: Writing): string {
+  writing.room -= text.length + 1;
+  if (writing.room >= 0) return text;
+  const detail = `more than ${limits.largeSetBytes} B${at(path)}, and a contact may have ${limits.contactBytes} B`;
+  throw new Refusal('CONTACT_TOO_LARGE', detail);
 }
 
 function writeArray(items: readonly unknown[], path: string, depth: number, writing: Writing): string {
@@ -244,7 +268,7 @@ function writeObject(
   checkCount(keys.length, writing.maxEntries, 'keys', path);
   let text = '';
   for (const key of keys.sort()) {
-    const name = textOfKey(key, path);
+    const name = textOfKey(counted(key, path, writing), path);
     const property = plainValue(value, key, path);
     if (property === undefined) continue;
     text += `${text === '' ? '' : ','}${name}:${write(property, within(path, key), depth + 1, writing)}`;
@@ -276,7 +300,6 @@ function checkPlain(value: object, path: string): void {
 
 /** Refuses an object that contains a Proxy. The portable test is that a Proxy cannot be cloned. */
 function checkNoProxy(object: object): void {
-  if (!mayHoldProxy(object)) return;
   try {
     structuredClone(object);
   } catch (cause) {
