@@ -9,6 +9,7 @@ export type ConditionName =
   | 'undiallable'
   | 'outOfDescriptors'
   | 'peerUnresponsive'
+  | 'versionMismatch'
   | 'belowQuorum'
   | 'quorumTooSmall'
   | 'young'

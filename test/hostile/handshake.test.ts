@@ -116,7 +116,7 @@ const attacks: readonly Attack[] = [
   { what: 'another group', does: (stranger) => stranger.hello({ group: 'others' }), code: 'GROUP_MISMATCH' },
   {
     what: 'versions to come',
-    does: (stranger) => stranger.hello({ minVersion: 2, maxVersion: 9 }),
+    does: (stranger) => stranger.hello({ minVersion: 3, maxVersion: 9 }),
     code: 'VERSION_MISMATCH',
   },
   {

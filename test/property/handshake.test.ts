@@ -123,7 +123,7 @@ describe('a session whose peer never proves its identity', () => {
     return encoded({
       type: 'hello',
       minVersion: 1,
-      maxVersion: 1,
+      maxVersion: 2,
       nonce: freshNonce(),
       group: 'test',
       contact,

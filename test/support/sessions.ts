@@ -238,7 +238,7 @@ export function helloOf(contact: EncodedContact, fields: Record<string, unknown>
   return {
     type: 'hello',
     minVersion: 1,
-    maxVersion: 1,
+    maxVersion: 2,
     nonce: freshNonce(),
     group: 'test',
     contact,

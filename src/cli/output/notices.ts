@@ -97,6 +97,8 @@ export class Notices {
   #onRefused({ remote, code, detail, by }: Refused): void {
     // Normal for every node until the control plane admits it.
     if (code === 'GUEST' || (code === 'NOT_ADMITTED' && by === 'extension')) return;
+    // The node logs this as a warning.
+    if (code === 'VERSION_MISMATCH' && by !== 'peer') return;
     const host = hostOfEndpoint(remote);
     const kind = kindOf(host, code);
     // Already reported as the failure of a seed.

@@ -21,6 +21,8 @@ export interface HelloSide {
   readonly mayBeTwin?: boolean;
 }
 
+const TOO_OLD = 'the peer runs disgover 0.7.0 or older: upgrade it to 0.9.0 or later, or stop it';
+
 /**
  * Why the peer is refused, or `undefined`. The order of the checks decides which code a peer with several
  * errors gets: version, group, own id, contact, expected ids, key, announced proofs.
@@ -29,8 +31,12 @@ export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
   const { own, group, dialledId } = side;
   const { min, max } = protocolVersions;
   const { minVersion, maxVersion, key, contact, provesSecret } = hello;
-  if (minVersion > max || maxVersion < min)
-    return new Refusal('VERSION_MISMATCH', `we speak ${min}..${max}, peer ${minVersion}..${maxVersion}`);
+  if (Math.max(minVersion, min) > Math.min(maxVersion, max))
+    return new Refusal(
+      'VERSION_MISMATCH',
+      `we speak ${min}..${max}, peer ${minVersion}..${maxVersion}: upgrade the older node`,
+    );
+  if (maxVersion === 1 && !hello.sendsOwnShare) return new Refusal('VERSION_MISMATCH', TOO_OLD);
   if (hello.group !== group)
     return new Refusal('GROUP_MISMATCH', `the peer belongs to group ${quote(hello.group)}`);
   if (!side.mayBeTwin && equalBytes(contact.idBytes, own.idBytes))

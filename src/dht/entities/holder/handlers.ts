@@ -7,7 +7,15 @@ import type { Session } from '../../../net/session/session.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { Handoff } from './handoff/handoff.js';
 import type { Holder } from './holder.js';
-import { type Handler, idOfTarget, type Later, type Outcome, RELEASED, then, type Value } from './outcome.js';
+import {
+  DEFAULT_FRESHNESS,
+  type Handler,
+  idOfTarget,
+  type Later,
+  type Outcome,
+  then,
+  type Value,
+} from './outcome.js';
 
 export interface HolderHandlerDeps {
   readonly options: Pick<ResolvedOptions, 'runtime'>;
@@ -22,7 +30,7 @@ export function onFind(
   { handoff, holder, options: { runtime } }: HolderHandlerDeps,
   subscribe?: (id: ContactId, value: Later<Value>) => number,
 ): Later<Outcome> {
-  const { freshness = RELEASED } = request;
+  const { freshness = DEFAULT_FRESHNESS } = request;
   const id = idOfTarget(request) as ContactId;
   const waitMs = Math.min(freshness.waitMs, limits.requestCeilingMs);
   const prepared = waitMs > 0 ? handoff.awaitPendingCopies(id, waitMs) : handoff.whyUnsure;
@@ -32,8 +40,8 @@ export function onFind(
       until === undefined
         ? freshness
         : { ...freshness, waitMs: Math.max(0, Math.floor(until - runtime.now())) };
-    // The first releases would take an unconfirmed copy for a result.
-    const told = freshness === RELEASED && unsure === 'unconfirmed' ? undefined : unsure;
+    // An asker that names no freshness may take an unconfirmed copy for a result.
+    const told = freshness === DEFAULT_FRESHNESS && unsure === 'unconfirmed' ? undefined : unsure;
     const found = holder.contactToServe(id, subscribe ? { ...left, isWatched: true } : left, told);
     const subscription = subscribe && { subscription: subscribe(id, found) };
     return then(found, (value) => ({ unsure, value, ...subscription }));

@@ -19,8 +19,8 @@ export interface Outcome
 
 export type Handler<Deps> = (request: FindNode, session: Session, deps: Deps) => Later<Outcome | Refusal>;
 
-/** Nodes of earlier releases say nothing, and count a slower holder as failed. */
-export const RELEASED: Freshness = { maxAgeMs: limits.cacheMs, waitMs: 250, alive: false };
+/** For a request without `freshness`. Its sender allows no extra time, and counts a slower holder as failed. */
+export const DEFAULT_FRESHNESS: Freshness = { maxAgeMs: limits.cacheMs, waitMs: 250, alive: false };
 
 export const idOfTarget = ({ target }: FindNode) =>
   'id' in target ? contactIdOfBytes(target.id) : undefined;

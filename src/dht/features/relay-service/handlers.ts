@@ -2,7 +2,7 @@
 
 import { Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
-import { type Handler, idOfTarget, RELEASED, then } from '../../entities/holder/outcome.js';
+import { DEFAULT_FRESHNESS, type Handler, idOfTarget, then } from '../../entities/holder/outcome.js';
 import type { RelayService } from './relay-service.js';
 
 export interface BridgeHandlerDeps {
@@ -13,7 +13,7 @@ export const onFindForPeer: Handler<BridgeHandlerDeps> = (request, session, { re
   const found = relayService.finds.run(
     idOfTarget(request) as ContactId,
     session,
-    request.freshness ?? RELEASED,
+    request.freshness ?? DEFAULT_FRESHNESS,
   );
   return then(found, (value) => (value instanceof Refusal ? value : { value }));
 };
