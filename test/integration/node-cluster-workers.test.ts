@@ -27,15 +27,25 @@ describe('workers of node:cluster', () => {
   }
 
   for (const policy of ['rr', 'none'] as const)
-    it(`are warned of a server whose port they share, with the policy ${policy}`, async () => {
-      const { results } = await inWorkers('server', { exclusive: false }, { policy });
-      expect(results.map(({ length }) => length)).to.deep.equal(Array(WORKERS).fill(1));
-      expect(results[0]?.[0]).to.match(/^ERR_ADDRESS_IN_USE: ws: server: .* exclusive: true/);
+    it(`start no node on a server whose port they share, with the policy ${policy}`, async () => {
+      const { errors } = await inWorkers('server', { port: 0 }, { policy });
+      expect(errors.map(({ code }) => code)).to.deep.equal(Array(WORKERS).fill('ERR_ADDRESS_IN_USE'));
+      expect(errors[0]?.message).to.match(/ws: server: the workers .* exclusive: true/);
     });
 
-  it('are not warned of an exclusive server', async () => {
-    const { results } = await inWorkers('server', { exclusive: true });
-    expect(results).to.deep.equal(Array(WORKERS).fill([]));
+  it('never run two nodes on a port that their servers reuse', async () => {
+    // Where Node.js ignores `reusePort`, only one server can listen.
+    const { results } = await inWorkers('server', {
+      port: await freePort(),
+      exclusive: true,
+      reusePort: true,
+    });
+    expect(results.length).to.be.at.most(1);
+  });
+
+  it('each start a node on an exclusive server', async () => {
+    const { results } = await inWorkers('server', { port: 0, exclusive: true });
+    expect(new Set(results).size).to.equal(WORKERS);
   });
 
   it("each get their own ports for an agent's HTTP and DNS", async () => {

@@ -3,7 +3,6 @@
 import cluster from 'node:cluster';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Disgover, type DisgoverError, idOf } from '../../src/index.js';
 import { multicast } from '../../src/sources/multicast/index.js';
@@ -26,15 +25,12 @@ const tasks = {
     return (node.contact.transport as { port: number }).port;
   },
 
-  /** Resolves to the warnings of a node on the application's server. */
-  async server({ exclusive }: { exclusive: boolean }) {
-    const warnings: string[] = [];
-    process.on('warning', (warning) => warnings.push(`${Object(warning).code}: ${warning.message}`));
-    const server = createServer().listen({ host, port: 0, exclusive });
+  /** Resolves to the port of a node on the application's server. */
+  async server(options: { port: number; exclusive?: boolean; reusePort?: boolean }) {
+    const server = createServer().listen({ host, ...options });
     await once(server, 'listening');
-    await Disgover.start({ transport: ws({ server }), expect: 1 });
-    await nextTurn();
-    return warnings;
+    const node = await Disgover.start({ transport: ws({ server }), expect: 1 });
+    return (node.contact.transport as { port: number }).port;
   },
 
   /** `entry`: the URL of the built agent. It reads files of its package, so it cannot be bundled. */

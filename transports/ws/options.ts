@@ -46,7 +46,7 @@ export interface WsOptions {
    * An existing `node:http` or `node:https` server that also accepts links at `path`. Its owner sets its
    * address and timeouts, and closes it. When the node starts, the server must be listening or be binding to
    * an IP address. Otherwise the start rejects with `ERR_BAD_OPTION`. In a worker of `node:cluster`, it must
-   * listen with `exclusive: true`, since a port that the workers share does not lead to this node.
+   * listen with `exclusive: true` at a port of its own, or the start rejects with `ERR_ADDRESS_IN_USE`.
    */
   readonly server?: SharedServer;
   /**

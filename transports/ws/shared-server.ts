@@ -1,6 +1,5 @@
 // Waits for the application's HTTP server to listen. The application must call `listen` before the node
 // starts or in the same turn of the event loop. A bind to an IP address completes within that turn.
-import cluster from 'node:cluster';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { clearImmediate, setImmediate } from 'node:timers';
@@ -36,23 +35,6 @@ export class SharedServer {
       clearImmediate(turn);
     }
   }
-}
-
-/**
- * Warns if the port of a listening server belongs to the primary of `node:cluster`. It is no error, because
- * a worker cannot tell whether another worker listens at that port too.
- */
-export function warnIfWorkersShare(server: Server): void {
-  // Node.js has no public way to tell. A handle from the primary gets a `close` of its own, with either
-  // scheduling policy, while the handle of an exclusive server inherits it.
-  const { _handle: handle } = server as { readonly _handle?: unknown };
-  if (!cluster.isWorker || !Object.hasOwn(Object(handle), 'close')) return;
-  process.emitWarning(
-    'ws: server: the workers of node:cluster or pm2 can share its port, so dials of this node may reach ' +
-      'another worker, and a name may get several owners. Use ws() without server, or listen at a port ' +
-      "of this worker's own with exclusive: true",
-    { type: 'DisgoverWarning', code: 'ERR_ADDRESS_IN_USE' },
-  );
 }
 
 function notListening(): DisgoverError {

@@ -11,7 +11,7 @@ import { refuseOption } from '../sockets/option-checks.js';
 import { remoteOf } from '../sockets/remote.js';
 import type { CheckedOptions } from './check-options.js';
 import { type OnRejected, OwnServer } from './own-server.js';
-import { warnIfWorkersShare } from './shared-server.js';
+import { checkOwnPort } from './shared-port.js';
 import { type HttpRefusal, isDirect, judgeUpgrade } from './upgrade.js';
 import { infoOf, SUBPROTOCOL } from './url.js';
 import { WsLink, webSocketOptions } from './ws-link.js';
@@ -59,8 +59,8 @@ export class WsListener {
     ServerEvents.of(this.#server).reserve(this.#options.path, this.#onUpgrade);
     this.#binding = this.#own?.bind(this.#options) ?? this.#sharedListens;
     await this.#binding;
+    if (this.#own === undefined) await checkOwnPort(this.#server);
     if (this.#isClosed) throw closed();
-    if (this.#own === undefined) warnIfWorkersShare(this.#server);
     const { advertise, path } = this.#options;
     const bound = this.#server.address() as AddressInfo | string;
     // A server may also listen on a pipe, which has a name and no port.
