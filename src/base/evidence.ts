@@ -23,6 +23,7 @@ const EVIDENCE_BY_CODE: Partial<Record<FaultCode, Evidence>> = {
   GROUP_MISMATCH: 'exited',
   SELF_CONNECT: 'exited',
 
+  BAD_ADVERTISE: 'rejects',
   BAD_SECRET: 'rejects',
   KEY_REQUIRED: 'rejects',
   TLS_REQUIRED: 'rejects',

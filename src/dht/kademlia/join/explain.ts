@@ -1,6 +1,6 @@
 // Builds the report of `bootstrap.explain()`: the state of each source and seed, with hints for the operator.
 
-import { type DisgoverError, type FaultCode, hasRemedy } from '../../../base/errors.js';
+import { type DisgoverError, detailOf, type FaultCode, hasRemedy } from '../../../base/errors.js';
 import { addressesOf } from '../../../base/wire/addresses.js';
 import type { BootstrapFault, BootstrapReport, SeedReport, SourceReport } from '../../join-report.js';
 import type { Join, JoinDeps } from './join.js';
@@ -137,6 +137,8 @@ function joinHint(
   sources: readonly SourceWatch[],
   expected?: number,
 ): string | undefined {
+  const misleading = seeds.askable.find(({ fault }) => fault?.fault === 'BAD_ADVERTISE')?.fault;
+  if (state !== 'joined' && misleading !== undefined) return detailOf(misleading);
   if (rejection !== undefined && expected === 1) return REJECTED_HINT;
   if (state === 'joining' && awaitedSource !== undefined)
     return `the source ${awaitedSource} has not answered yet, so other nodes may be running`;

@@ -3,14 +3,14 @@
 
 import type { Fallback } from '../../../base/contracts/bootstrap-source.js';
 import type { TransportInfo } from '../../../base/contracts/transport.js';
-import { DisgoverError, Refusal } from '../../../base/errors.js';
+import { asDisgoverError, DisgoverError, Refusal } from '../../../base/errors.js';
 import { evidenceOf } from '../../../base/evidence.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { compareDistance } from '../../../base/id/distance.js';
 import type { Key } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
-import { haveSameAddresses } from '../../../base/wire/addresses.js';
+import { haveSameAddresses, placeTextOf } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Nodes, Pong } from '../../../base/wire/messages.js';
 import { isBridging } from '../../../base/wire/reach.js';
@@ -400,10 +400,26 @@ export class Peers {
     const { listedNodes, session } = await this.#askForOurNeighbours(seed);
     const peer = session.peer as EncodedContact;
     // We may have used a host name or a forwarded port. Check that the address in its contact works too.
-    if (!wasReachedAtOwnAddress(session)) await this.pingAddress(peer);
+    if (!wasReachedAtOwnAddress(session)) await this.#checkAddressOfSeed(peer);
     // Remember the seed as a node to fetch replicas from.
     replicaHooks?.onSeedAnswered(peer);
     return { id: peer.id, listedNodes };
+  }
+
+  /**
+   * The seed has answered, so it is another node even if its address leads to this one. Docker gives containers on
+   * different machines the same address. @throws as `pingAddress`, or `ERR_BAD_ADVERTISE`.
+   */
+  async #checkAddressOfSeed(peer: EncodedContact): Promise<void> {
+    try {
+      await this.pingAddress(peer);
+    } catch (cause) {
+      const { fault } = asDisgoverError(cause);
+      if (fault !== 'SELF_CONNECT' && fault !== 'ID_MISMATCH') throw cause;
+      const reached = fault === 'SELF_CONNECT' ? 'this node' : 'a third node';
+      const detail = `the seed advertises ${placeTextOf(peer)}, which leads to ${reached}: give each node an address of its own with the option \`advertise\``;
+      throw new DisgoverError('BAD_ADVERTISE', detail, { cause });
+    }
   }
 
   /** Whether the periodic check of a seed can be a PING, instead of a request for nodes. */
