@@ -6,7 +6,7 @@ import { limits } from '../base/limits.js';
 import { HOST_KEY } from '../base/local-view.js';
 import { badValue, checkInteger } from '../base/option-checks.js';
 import { checkOptionNames } from '../base/option-names.js';
-import { mistakeInTls } from './http/tls-mistakes.js';
+import { checkTls } from './http/check-tls.js';
 import type { ActorsOptions } from './types.js';
 
 const NAMES = [
@@ -22,7 +22,7 @@ const OVERLOAD_FRACTION = 0.15;
 
 export type Settings = ReturnType<typeof settingsOf>;
 
-/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`, `ERR_TLS_KEY_MISMATCH`. */
 export function settingsOf<Actor>(
   options: ActorsOptions<Actor>,
   key: string,
@@ -41,7 +41,7 @@ export function settingsOf<Actor>(
   checkType('refusal', options.refusal, 'function');
   if (typeName(data) !== 'object' || 'url' in data)
     throw badValue('actors: data', 'an object without "url"', data);
-  if (typeName(tls) !== 'object') throw badValue('actors: tls', 'an object', tls);
+  if (options.tls !== undefined) checkTls(tls);
   if (typeof trustProxy !== 'boolean' && typeof trustProxy !== 'function')
     throw badValue('actors: trustProxy', 'a boolean or a function', trustProxy);
   if (idleMs !== Number.POSITIVE_INFINITY) checkDuration('idleMs', idleMs);
@@ -59,7 +59,6 @@ export function settingsOf<Actor>(
     /** What all contacts of this host have in common. */
     contactFields: { data: { ...data, url }, [HOST_KEY]: key },
     tls,
-    tlsMistake: options.tls && mistakeInTls(tls),
     trustProxy: typeof trustProxy === 'function' ? trustProxy : () => trustProxy,
     refusal: options.refusal?.bind(options),
     idleMs,

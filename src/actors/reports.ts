@@ -69,11 +69,6 @@ export class Reports {
     this.#raise({ name: 'deactivateHanging', warning, fields: this.#fieldsOf(name), lasts, isLoud: true });
   }
 
-  onTlsMistake(warning: DisgoverError): void {
-    const fields = { ...this.#fieldsOf(''), during: 'route' };
-    this.#raise({ name: 'actorFailing', warning, fields, isLoud: true });
-  }
-
   onUnreachable(url: string | undefined, detail: string, lasts: () => boolean): void {
     const warning = new DisgoverError('DIAL_FAILED', detail);
     const fields = { ...this.#fieldsOf(''), url };

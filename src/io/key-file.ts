@@ -10,7 +10,7 @@ import { limits } from '../base/limits.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { decodeText } from './files/decode-text.js';
 import { isMountedSecret } from './files/mounted-secret.js';
-import { pemOf } from './files/pem.js';
+import { CUT_OFF, hasIncompleteBlock, pemOf } from './files/pem.js';
 import { reasonOf } from './files/read-file.js';
 import { readSecretFile } from './files/read-secret-file.js';
 import { syncFolder } from './files/sync-folder.js';
@@ -37,7 +37,9 @@ const OTHERS = 0o077;
  * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE` with a `cause`; `ERR_BAD_KEY` if the file holds no key.
  */
 export async function loadIdentity(path: string, options: KeyFileOptions = {}): Promise<Identity> {
-  const pem = pemOf(await read(path, options));
+  const saved = await read(path, options);
+  if (hasIncompleteBlock(saved)) throw new DisgoverError('BAD_KEY', `${quote(path)}: ${CUT_OFF}`);
+  const pem = pemOf(saved);
   const [, base64 = ''] = PEM.exec(pem) ?? [];
   const der = Buffer.from(base64, 'base64');
   const isKey = der.length === PREFIX.length + SECRET_BYTES && der.subarray(0, PREFIX.length).equals(PREFIX);

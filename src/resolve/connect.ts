@@ -6,12 +6,13 @@ import { checkDuration, checkSignal } from '../base/call-options.js';
 import { DisgoverError, quote, typeName } from '../base/errors.js';
 import { badOption, checkInteger } from '../base/option-checks.js';
 import { checkOptionNames } from '../base/option-names.js';
+import { checkWholePems } from '../io/files/pem.js';
+import { TLS_OPTIONS } from '../io/sockets/node-options.js';
 import { withTrustAnchors } from '../io/sockets/trust-anchors.js';
 import { Attempts } from './attempts.js';
 import { connected } from './connected.js';
 import { DeferredSocket } from './deferred-socket.js';
 import { type Endpoint, portToDial } from './endpoint.js';
-import { TLS_OPTIONS } from './node-options.js';
 import type { Pools } from './pools.js';
 
 export interface ConnectOptions {
@@ -56,8 +57,10 @@ function opener(
   options: ConnectOptions,
 ): (signal: AbortSignal | undefined) => Promise<Socket> {
   const { key, port, tls = false, timeoutMs } = checkSignal(method, options, OPTIONS);
-  if (typeName(tls) === 'object') checkOptionNames(`${method}: tls`, tls, TLS_OPTIONS);
-  else if (typeof tls !== 'boolean')
+  if (typeName(tls) === 'object') {
+    checkOptionNames(`${method}: tls`, tls, TLS_OPTIONS);
+    checkWholePems(`${method}: tls.`, tls as object);
+  } else if (typeof tls !== 'boolean')
     throw badOption(`${method}: tls must be true, false or the options of tls.connect, got ${typeName(tls)}`);
   checkDuration('timeoutMs', timeoutMs);
   if (port !== undefined) checkInteger('port', port, 1, 65_535);

@@ -13,14 +13,15 @@ import { checkDuration, checkType } from '../base/call-options.js';
 import { badOption } from '../base/option-checks.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { onAbort } from '../base/runtime/abort.js';
+import { checkWholePems } from '../io/files/pem.js';
 import { allowFirstRequest } from '../io/sockets/first-request.js';
+import { AGENT_OPTIONS } from '../io/sockets/node-options.js';
 import { withTrustAnchors } from '../io/sockets/trust-anchors.js';
 import { Attempts, isTimeout } from './attempts.js';
 import { connected } from './connected.js';
 import { type Endpoint, pathAt, wantsTls } from './endpoint.js';
 import { hasNoDot, isAddress } from './http.js';
 import type { HttpsAgentOptions } from './http-agent-types.js';
-import { AGENT_OPTIONS } from './node-options.js';
 import type { Pools } from './pools.js';
 import { bypassProxy, type Request, setPath } from './request-head.js';
 
@@ -100,6 +101,7 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
 
 function checkOptions(where: string, options: HttpsAgentOptions): void {
   checkOptionNames(where, options, [...OWN_OPTIONS, ...AGENT_OPTIONS]);
+  checkWholePems(`${where}: `, options);
   // The interceptor has such an option.
   if (typeof options.key === 'function')
     throw badOption(`${where}: key is the private key of TLS; to choose the instance, use keyOf`);

@@ -6,8 +6,7 @@ import type { Flags } from '../../src/agent/config/settings.js';
 import { type Agent, startAgent } from '../../src/agent/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { pem, serverTls } from '../support/certificates.js';
-import { expectThrowsCode } from '../support/expect-code.js';
-import { warningsDuring } from '../support/process-warnings.js';
+import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const runtime = new StallFreeRuntime();
@@ -43,18 +42,16 @@ describe('an agent that reloads', () => {
   });
 
   for (const field of ['cert', 'key', 'ca'] as const)
-    it(`refuses a ${field} that is cut off, although it starts with one, and warns`, async () => {
+    it(`refuses a ${field} that is cut off, at the start and at a reload`, async () => {
       const whole = { ...serverTls, ca: pem('ca.crt') };
       const tls = { ...whole, [field]: whole[field] + pem('other-ca.crt').slice(0, 300) };
-      const warnings = await warningsDuring(async () => {
-        agents.push(
-          await startAgent({
-            node: { transport: tcp({ tls }), expect: 1, runtime },
-            http: { ...http, tls: whole },
-          }),
-        );
-      });
-      expect(warnings.map(({ message }) => message).join()).to.include(`tls.${field}`);
+      const startWith = (ofHttp: typeof whole) =>
+        startAgent({
+          node: { transport: tcp({ tls: whole }), expect: 1, runtime },
+          http: { ...http, tls: ofHttp },
+        });
+      expect((await expectCode(startWith(tls), 'ERR_TLS_KEY_MISMATCH')).message).to.include(`tls.${field}`);
+      agents.push(await startWith(whole));
       const reload = (ofNode: typeof whole, ofHttp: typeof whole) => () =>
         agents[0]?.reload({ node: { transport: tcp({ tls: ofNode }) }, http: { ...http, tls: ofHttp } });
       expectThrowsCode(reload(tls, whole), 'ERR_TLS_KEY_MISMATCH');

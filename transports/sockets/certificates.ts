@@ -1,5 +1,7 @@
 // Validates keys and certificates, so that a mistake is reported at startup and not at the first connection.
+
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { CUT_OFF, hasIncompleteBlock } from '../../src/io/files/pem.js';
 import { certificateBlock, msUntil } from '../../src/io/sockets/trust-anchors.js';
 import { type DisgoverError, pemOf, quote, typeName } from '../../src/plugin.js';
 import { OptionError, refuseOption } from './option-checks.js';
@@ -14,6 +16,7 @@ export function pems(option: string, value: unknown): string[] {
   return list.map((given) => {
     if (typeof given !== 'string' && !(given instanceof Uint8Array))
       return refuseOption(option, `PEM as a string or Buffer, got ${typeName(given)}`);
+    if (hasIncompleteBlock(given)) throw mismatch(option, CUT_OFF);
     const pem = pemOf(given);
     if (pem === '') throw mismatch(option, whyNoPem(given));
     return pem;

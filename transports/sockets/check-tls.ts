@@ -1,16 +1,8 @@
 // Validates the TLS options and converts them for node:tls.
 
 import type { SecureContext, SecureContextOptions, TlsOptions as ServerOptions } from 'node:tls';
-import { warnOfCutOffPem } from '../../src/io/sockets/cut-off-pem.js';
 import { withTrustAnchors } from '../../src/io/sockets/trust-anchors.js';
-import {
-  type CertificateEnd,
-  checkHost,
-  type DisgoverError,
-  isLiteral,
-  limits,
-  typeName,
-} from '../../src/plugin.js';
+import { type CertificateEnd, checkHost, isLiteral, limits, typeName } from '../../src/plugin.js';
 import { endsOf } from './certificate-ends.js';
 import { checkPairs, checkValidity, mismatch, pems, readCertificates, readKey } from './certificates.js';
 import { nodeTls } from './node-tls.js';
@@ -28,8 +20,6 @@ export interface CheckedTls {
   readonly trust: Trust;
   /** For `Transport.certificates`. */
   certificates: readonly CertificateEnd[] | undefined;
-  /** Set if a PEM is cut off. The rest of it is enough to start with, but must not replace a whole one. */
-  readonly damage: DisgoverError | undefined;
 }
 
 const FIELDS = ['cert', 'key', 'passphrase', 'ca', 'requestCert', 'servername'];
@@ -57,11 +47,7 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
     tls.ca === undefined
       ? undefined
       : pems('tls.ca', tls.ca).flatMap((pem) => readCertificates('tls.ca', pem));
-  const damage = warnOfCutOffPem(tls, (field) =>
-    mismatch(`${option}.${field}`, 'it has an incomplete PEM block, so its file may be cut off'),
-  );
   return {
-    damage,
     server: { ...context, requestCert, rejectUnauthorized: true, handshakeTimeout: limits.handshakeMs },
     secureContext: makeContext(option, context),
     servername: servername === undefined ? undefined : checkServername(option, servername),

@@ -21,11 +21,6 @@ export function renewTls(running: Transports, fresh: Transports = []): void {
   }
 }
 
-/** Call it before `renewTls`. @throws DisgoverError `ERR_TLS_KEY_MISMATCH` if a PEM is cut off. */
-export function checkUndamaged(fresh: Transports = []): void {
-  for (const { tls } of [fresh].flat()) if (tls?.damage) throw tls.damage;
-}
-
 /** Keeps a node from warning of its certificates, for a caller that does so itself. Call it before the node starts. */
 export function hideCertificates(transports: Transports | undefined): void {
   for (const transport of [transports].flat())

@@ -4,7 +4,7 @@ import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Contact } from '../../base/contracts/contact.js';
 import type { DialGuard } from '../../base/contracts/transport.js';
-import { DisgoverError, detailOf, shown } from '../../base/errors.js';
+import { DisgoverError, shown } from '../../base/errors.js';
 import { allowFirstRequest } from '../../io/sockets/first-request.js';
 import { guardedLookup } from '../../io/sockets/guarded-lookup.js';
 import { tlsMessageOf } from '../../io/sockets/tls-messages.js';
@@ -41,8 +41,6 @@ export interface ConnectOptions {
   /** Absent for this host's own URL, which the application has given. */
   readonly guard: DialGuard | undefined;
   readonly tls: object;
-  /** What is wrong with `tls`. It explains a failure better than the error of Node.js does. */
-  readonly tlsMistake?: DisgoverError | undefined;
   readonly timeoutMs: number;
   /** The origin's host is a name, and has an address. */
   readonly onResolved?: (() => void) | undefined;
@@ -51,7 +49,7 @@ export interface ConnectOptions {
 /** @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`; the guard's error. */
 export function connect(
   origin: Origin,
-  { guard, tls, tlsMistake, timeoutMs, onResolved }: ConnectOptions,
+  { guard, tls, timeoutMs, onResolved }: ConnectOptions,
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     if (guard !== undefined) checkOrigin(origin, guard);
@@ -60,7 +58,7 @@ export function connect(
     const onError = (cause: NodeJS.ErrnoException) => {
       if (cause instanceof DisgoverError) reject(cause);
       // The codes of the system have the form ECONNRESET, and those of OpenSSL have underscores.
-      else if (isSecure && !/^E[A-Z]+$/.test(cause.code ?? '')) reject(tlsFailure(url, cause, tlsMistake));
+      else if (isSecure && !/^E[A-Z]+$/.test(cause.code ?? '')) reject(tlsFailure(url, cause));
       else reject(new DisgoverError('DIAL_FAILED', `${url}: ${cause.code}`, { cause }));
     };
     let socket: Socket;
@@ -94,10 +92,8 @@ export function requestFailure(url: string, socket: Socket, cause: NodeJS.ErrnoE
   return new DisgoverError('LINK_LOST', `${url}: ${cause.message}${hint}`, { cause });
 }
 
-function tlsFailure(url: string, cause: Error, mistake?: DisgoverError): DisgoverError {
-  return new DisgoverError('TLS_FAILED', `${url}: ${mistake ? detailOf(mistake) : tlsMessageOf(cause)}`, {
-    cause,
-  });
+function tlsFailure(url: string, cause: Error): DisgoverError {
+  return new DisgoverError('TLS_FAILED', `${url}: ${tlsMessageOf(cause)}`, { cause });
 }
 
 /**

@@ -213,7 +213,7 @@ export class Delivery {
     const known = this.#hosts.get(url);
     if (known !== undefined) return known;
     const { node, settings, locator } = this.#deps;
-    const { tls, tlsMistake, timeoutMs, leaseMs, overloadMs } = settings;
+    const { tls, timeoutMs, leaseMs, overloadMs } = settings;
     const origin = originOf(url, `the url of the owner of ${quote(name)}`);
     const guard = url === settings.url ? undefined : node.dialGuard;
     const host = new RemoteHost({
@@ -222,7 +222,7 @@ export class Delivery {
       leaseMs,
       timeoutMs,
       overloadMs,
-      connect: () => connect(origin, { guard, tls, tlsMistake, timeoutMs }),
+      connect: () => connect(origin, { guard, tls, timeoutMs }),
       complain: ({ owner }, complaint) => this.#deps.reachability.complain(owner, complaint),
       lateMs: () => locator.lateMs,
       hasName: (target) => this.#hasName(target),

@@ -17,9 +17,9 @@ export interface SecureServer {
 
 /** @throws as `checkTls`. */
 export function serverTls(tls: TlsOptions) {
-  const { server, trust, damage } = checkTls('http', tls, { listens: true });
+  const { server, trust } = checkTls('http', tls, { listens: true });
   // Unlike the nodes of links, many clients still lack TLS 1.3.
-  return { context: { ...server, minVersion: 'TLSv1.2' } as const, trust, damage };
+  return { context: { ...server, minVersion: 'TLSv1.2' } as const, trust };
 }
 
 /** The demand for certificates of clients changes only at a restart. Until then, its authority stays too. */

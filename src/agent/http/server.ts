@@ -110,7 +110,6 @@ export async function serveHttp(deps: AgentDeps, options: HttpOptions): Promise<
       const next = limitsOf(changed);
       const renewed = tls && changed.tls && renewalOf(tls, changed.tls);
       const settings = renewed && serverTls(renewed);
-      if (settings?.damage) throw settings.damage;
       guard = guardOf({ ...changed, host, port }, next);
       if (settings) secure?.renew(settings);
       tls = renewed ?? tls;

@@ -123,7 +123,8 @@ const MAX_CHECKS = 16;
 
 /** Validates `check` and `checks` of a put, and joins them. @throws DisgoverError `ERR_BAD_CHECK`. */
 export function readChecks(check: Check | undefined, checks: readonly Check[] = []): readonly Check[] {
-  if (!Array.isArray(checks)) refuse(`checks must be a list, got ${typeName(checks)}`);
+  if (!Array.isArray(checks))
+    refuse(`checks must be a list of health checks, got ${typeName(checks)}: put your own fields into data`);
   const all: readonly Check[] = check === undefined ? checks : [check, ...checks];
   checkCount(all.length);
   for (const [index, one] of all.entries()) {

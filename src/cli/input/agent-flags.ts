@@ -50,7 +50,7 @@ async function tlsOfEnvironment(): Promise<object> {
     if (!path) continue;
     const saved = await readFileBytes(path, 'KEY_FILE_UNREADABLE');
     // A file without PEM is left for TLS to refuse.
-    tls[name] = Buffer.from(pemOf(saved) || saved);
+    tls[name] = Buffer.from(pemOf(saved, quote(path, 256)) || saved);
   }
   // The option also lets the agent's own certificate stand in for its authority.
   return { ...withTrustAnchors(tls), allowPartialTrustChain: true };

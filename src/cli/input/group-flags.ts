@@ -17,8 +17,6 @@ const defaults: { readonly [Name in KeyName]?: string } = {
 
 const parsers: { readonly [Name in KeyName]?: (text: string) => unknown } = {
   arbiter: (text) => checkArbiter('--arbiter', text),
-  // Unlike an agent, a command may join a group whose name is blank.
-  group: String,
 };
 
 export function addGroupFlags(command: Command): Command {

@@ -39,11 +39,6 @@ export function writtenInstance(value: unknown): unknown {
   if (typeName(value) !== 'object') return { data: value };
   const has = (...fields: readonly string[]) => fields.some((field) => Object.hasOwn(value as object, field));
   if (has('data') || (has('id', 'name') && !has('url', 'address', 'host', 'port'))) return value;
-  const { id, name, service, ttl, check, standby, ...others } = value as ContactInput;
-  const { checks, ...rest } = others;
-  // A field `checks` of another form is data, as in earlier releases.
-  const hasChecks = Array.isArray(checks) && checks.some((one) => typeName(one) === 'object');
-  const data = hasChecks ? rest : others;
-  const terms = { ttl, check, ...(hasChecks && { checks }), standby };
-  return { id, name, service, ...terms, ...(Object.keys(data).length > 0 && { data }) };
+  const { id, name, service, ttl, check, checks, standby, ...data } = value as ContactInput;
+  return { id, name, service, ttl, check, checks, standby, ...(Object.keys(data).length > 0 && { data }) };
 }

@@ -5,9 +5,8 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { DisgoverError, quote, typeName } from '../../base/errors.js';
-import { warnOnce } from '../../base/process-warnings.js';
 import { decodeText } from '../../io/files/decode-text.js';
-import { hasIncompleteBlock, pemOf } from '../../io/files/pem.js';
+import { pemOf } from '../../io/files/pem.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 import type { EtcdOptions } from './etcd-options.js';
@@ -58,7 +57,7 @@ export class EtcdCredentials {
     const { caFile, certFile, keyFile } = this.#given;
     const ca = caFile === undefined ? {} : withTrustAnchors({ ca: certificatesIn(caFile) });
     if (certFile === undefined || keyFile === undefined) return createSecureContext(ca);
-    const pair = { cert: certificatesIn(certFile), key: pemOf(read(keyFile)) || 'none' };
+    const pair = { cert: certificatesIn(certFile), key: pemIn(keyFile) || 'none' };
     try {
       return createSecureContext({ ...ca, ...pair });
     } catch (cause) {
@@ -76,11 +75,10 @@ const unreadable = (why: string, options?: ErrorOptions) =>
 const mismatch = (why: string, cause: unknown) =>
   new DisgoverError('TLS_KEY_MISMATCH', `etcd: ${why}`, { cause });
 
+const pemIn = (path: string) => pemOf(read(path), `etcd: ${quote(path, 256)}`);
+
 function certificatesIn(path: string): string {
-  const saved = read(path);
-  const pem = pemOf(saved);
-  if (hasIncompleteBlock(saved) && pem !== '')
-    warnOnce(mismatch(`${quote(path, 256)} has an incomplete PEM block, so it may be cut off`, undefined));
+  const pem = pemIn(path);
   try {
     // A secure context would ignore an authority that it cannot parse.
     new X509Certificate(pem);

@@ -1,15 +1,20 @@
-// Repairs pasted PEM (RFC 7468).
+// Repairs pasted PEM (RFC 7468), and refuses PEM that is cut off.
 
+import { DisgoverError } from '../../base/errors.js';
 import { decodeText } from './decode-text.js';
 
 const block = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
 const LINE_LENGTH = 64;
 
+export const CUT_OFF = 'it has an incomplete PEM block, so its file is cut off: write the whole file again';
+
 /**
  * Extracts the PEM blocks of a text and formats them for OpenSSL. It accepts spaces or a literal `\n` as line
  * ends, which are common in environment variables. Returns an empty string if there is no block.
+ * @throws DisgoverError `ERR_TLS_KEY_MISMATCH` if a block is incomplete. Its message begins with `name`.
  */
-export function pemOf(saved: string | Uint8Array): string {
+export function pemOf(saved: string | Uint8Array, name = 'PEM'): string {
+  checkWhole(name, saved);
   const blocks = decodeText(saved).text.matchAll(block);
   return Array.from(blocks, ([, label, body = '']) => {
     const lines = linesOf(body.replace(/\\r|\\n/g, '\n'));
@@ -17,7 +22,22 @@ export function pemOf(saved: string | Uint8Array): string {
   }).join('');
 }
 
-/** Whether a block lacks its beginning or its end, as in a file that is still being written. `pemOf` leaves it out. */
+/**
+ * For options that go to Node.js, which would skip an incomplete block of `ca`. `prefix` begins the message.
+ * @throws DisgoverError `ERR_TLS_KEY_MISMATCH`.
+ */
+export function checkWholePems(prefix: string, tls: object): void {
+  for (const [field, value] of Object.entries(tls))
+    if (['ca', 'cert', 'key', 'crl'].includes(field))
+      for (const one of [value].flat())
+        if (typeof one === 'string' || one instanceof Uint8Array) checkWhole(`${prefix}${field}`, one);
+}
+
+function checkWhole(name: string, saved: string | Uint8Array): void {
+  if (hasIncompleteBlock(saved)) throw new DisgoverError('TLS_KEY_MISMATCH', `${name}: ${CUT_OFF}`);
+}
+
+/** Whether a block lacks its beginning or its end, as in a file that is still being written. */
 export function hasIncompleteBlock(saved: string | Uint8Array): boolean {
   return /-----(?:BEGIN|END) |(?:^|\n)-{1,5}(?:(?<=-----)B(?:E(?:G(?:IN?)?)?)?)?$/.test(
     decodeText(saved).text.replace(block, ''),

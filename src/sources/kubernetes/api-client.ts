@@ -4,6 +4,7 @@ import type { Agent, IncomingMessage } from 'node:http';
 import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import { tryJson } from '../../io/files/parse-json.js';
+import { checkWholePems } from '../../io/files/pem.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
 import type { Access } from './access.js';
@@ -97,6 +98,7 @@ export class ApiClient {
 
   async #request(url: URL): Promise<Reply> {
     const { headers, agent = this.#agent, ...credentials } = await this.#credentials();
+    checkWholePems('kubernetes: ', credentials);
     const options = { ...credentials, headers: { ...headers, accept: 'application/json' }, agent };
     const hasToken = Object.keys(options.headers).some((name) => name.toLowerCase() === 'authorization');
     const isAnonymous = !hasToken && !credentials.cert && !credentials.auth;

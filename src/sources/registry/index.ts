@@ -119,7 +119,7 @@ async function readToken(path: string): Promise<string> {
 
 /** Refuses an empty file: Node would ignore the option and trust the system's authorities. */
 async function readAuthority(path: string): Promise<string> {
-  const pem = pemOf(await readFileBytes(path, 'KEY_FILE_UNREADABLE'));
+  const pem = pemOf(await readFileBytes(path, 'KEY_FILE_UNREADABLE'), quote(path));
   if (pem !== '') return pem;
   throw new DisgoverError('KEY_FILE_UNREADABLE', `${quote(path)} holds no certificate in PEM`);
 }

@@ -1,25 +1,20 @@
 import { createServer } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { expect } from 'chai';
-import sinon from 'sinon';
-import { mistakeInTls } from '../../../src/actors/http/tls-mistakes.js';
+import { checkTls } from '../../../src/actors/http/check-tls.js';
 import { ActorHosts, post } from '../../support/actor-hosts.js';
 import { mutualTls, pair, pem } from '../../support/certificates.js';
+import { expectCode } from '../../support/expect-code.js';
 
 const ca = pem('ca.crt');
 const { cert, key } = pair('server');
 
 describe('the option tls of actors', () => {
   let hosts: ActorHosts;
-  let emitWarning: sinon.SinonStub;
   beforeEach(() => {
     hosts = new ActorHosts();
-    emitWarning = sinon.stub(process, 'emitWarning');
   });
-  afterEach(() => {
-    emitWarning.restore();
-    return hosts.close();
-  });
+  afterEach(() => hosts.close());
 
   /** A host that forwards to one that requires a client certificate. */
   async function frontWith(tls: object) {
@@ -34,22 +29,16 @@ describe('the option tls of actors', () => {
     'tls.key has no readable private key': { ca, cert, key: cert },
     'tls.key does not belong to tls.cert': { ca, cert, key: pem('client.key') },
     'tls.passphrase is missing or wrong': { ca, cert, key: pem('server-encrypted.key') },
+    'tls.ca: it has an incomplete PEM block': { ca: ca + cert.slice(0, 300) },
+    'tls.cert needs tls.key': { cert },
+    'tls.key needs tls.cert': { key },
     'tls is unusable': { ca: 7 },
   };
   for (const [cause, tls] of Object.entries(mistakes))
-    it(`warns at the start, and fails requests, with "${cause}"`, async () => {
-      const front = await frontWith(tls);
-      const warning = front.node.snapshot().warnings.find(({ code }) => code === 'ERR_TLS_KEY_MISMATCH');
-      expect(warning?.message).to.include(cause);
-      expect(emitWarning.args.join()).to.include(cause);
-      expect(await post(front, '/a')).to.include({ status: 503, text: 'ERR_TLS_FAILED\n' });
-      expect(String(hosts.failures[0]?.error)).to.include(cause);
+    it(`is refused at the start with "${cause}"`, async () => {
+      const { message } = await expectCode(frontWith(tls), 'ERR_TLS_KEY_MISMATCH');
+      expect(message).to.include(cause);
     });
-
-  it('needs both halves of a pair', () => {
-    expect(mistakeInTls({ cert })?.message).to.include('needs tls.key');
-    expect(mistakeInTls({ key })?.message).to.include('needs tls.cert');
-  });
 
   it('takes every form that tls.connect takes', () => {
     for (const tls of [
@@ -58,12 +47,7 @@ describe('the option tls of actors', () => {
       { cert: cert + key, key: [{ pem: cert + key }] },
       { secureContext: createSecureContext(), ca: 'unused' },
     ])
-      expect(mistakeInTls(tls)).to.equal(undefined);
-  });
-
-  it('does no harm, even with a mistake, among hosts without HTTPS', async () => {
-    const [, front] = await hosts.ownerAndFront({}, { tls: { ca: 'ca.crt' } });
-    expect(await post(front, '/a')).to.include({ status: 200 });
+      expect(() => checkTls(tls)).not.to.throw();
   });
 
   it('trusts an intermediate authority without its root', async () => {

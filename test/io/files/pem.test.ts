@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { expect } from 'chai';
 import { hasIncompleteBlock, pemOf } from '../../../src/io/files/pem.js';
 import { pem } from '../../support/certificates.js';
+import { expectThrowsCode } from '../../support/expect-code.js';
 import { savedForms } from '../../support/saved-forms.js';
 
 const own = pem('server.crt');
@@ -39,7 +40,14 @@ describe('pemOf', () => {
   });
 
   it('is empty where there is none', () => {
-    expect(['', 'text', own.slice(0, 100)].map(pemOf)).to.deep.equal(['', '', '']);
+    expect([pemOf(''), pemOf('text')]).to.deep.equal(['', '']);
+  });
+
+  it('refuses a block that is cut off, also after a whole one', () => {
+    for (const text of [own.slice(0, 100), own + own.slice(0, 100)]) {
+      const { message } = expectThrowsCode(() => pemOf(text, 'ca.crt'), 'ERR_TLS_KEY_MISMATCH');
+      expect(message).to.match(/ca\.crt: .* cut off/);
+    }
   });
 });
 

@@ -1,4 +1,4 @@
-// The options that the resolver passes on to Node.js, which would ignore a misspelled one such as `CA`.
+// The options that the resolver and actors pass on to Node.js, which would ignore a misspelled one such as `CA`.
 
 const OF_SOCKET = `allowHalfOpen autoSelectFamily autoSelectFamilyAttemptTimeout blockList family fd highWaterMark hints host
   keepAlive keepAliveInitialDelay localAddress localPort lookup noDelay onread path port readable signal timeout typeOfService

@@ -1,13 +1,18 @@
-// Finds mistakes in the option `tls`. Node.js ignores some of them, and reports the others only when it connects.
+// Refuses mistakes in the option `tls`. Node.js ignores some of them, and reports the others only when it connects.
 
 import { X509Certificate } from 'node:crypto';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
 import { DisgoverError } from '../../base/errors.js';
+import { checkOptionNames } from '../../base/option-names.js';
+import { checkWholePems } from '../../io/files/pem.js';
+import { TLS_OPTIONS } from '../../io/sockets/node-options.js';
 
-/** The error is returned, not thrown, because a host works in spite of it until it has to reach an `https:` URL. */
-export function mistakeInTls(tls: object): DisgoverError | undefined {
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_TLS_KEY_MISMATCH`. */
+export function checkTls(tls: object): void {
+  checkOptionNames('actors: tls', tls, TLS_OPTIONS);
+  checkWholePems('actors: tls.', tls);
   const detail = describeMistake(tls);
-  return detail === undefined ? undefined : new DisgoverError('TLS_KEY_MISMATCH', `actors: ${detail}`);
+  if (detail !== undefined) throw new DisgoverError('TLS_KEY_MISMATCH', `actors: ${detail}`);
 }
 
 function describeMistake(tls: ConnectionOptions): string | undefined {
