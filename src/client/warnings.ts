@@ -3,7 +3,6 @@
 import { DisgoverError, quote, shown } from '../base/errors.js';
 import { contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { bareNameText, looksLikeName, nameMeantBy } from '../base/id/name.js';
-import { misplacedAddress } from '../base/misplaced-address.js';
 import { warnOnce } from '../base/process-warnings.js';
 import { type AgentError, NameOfService } from './agent-error.js';
 
@@ -13,7 +12,7 @@ export function warnOfContact(
   contact: unknown,
   onWarning: (warning: DisgoverError) => void = warnOnce,
 ): void {
-  const warning = misplacedAddress(Object(contact)) ?? mistypedName(Object(contact));
+  const warning = mistypedName(Object(contact));
   if (warning !== undefined) onWarning(warning);
 }
 

@@ -85,8 +85,7 @@ export async function isFailingAtAgent(
   name: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  // The answer only improves the message of an error, so it is not worth a long wait.
-  const call = { signal, timeoutMs: 1_000, health: 'failing' } as const;
+  const call = { signal, health: 'failing' } as const;
   const services = await client.services(call);
   if (services.some((service) => service.name.toLowerCase() === name.toLowerCase())) return true;
   return (await client.find({ name }, { ...call, onMiss: () => {} })) !== undefined;

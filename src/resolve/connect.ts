@@ -12,7 +12,7 @@ import { withTrustAnchors } from '../io/sockets/trust-anchors.js';
 import { Attempts } from './attempts.js';
 import { connected } from './connected.js';
 import { DeferredSocket } from './deferred-socket.js';
-import { type Endpoint, portToDial } from './endpoint.js';
+import { type Endpoint, portToDial, wantsTls } from './endpoint.js';
 import type { Pools } from './pools.js';
 
 export interface ConnectOptions {
@@ -20,7 +20,10 @@ export interface ConnectOptions {
   readonly key?: string;
   /** For endpoints without a port. */
   readonly port?: number;
-  /** True, or the options of `tls.connect`. The certificate must be valid for the name. */
+  /**
+   * True, or the options of `tls.connect`. An endpoint with a secure scheme, such as `rediss`, always gets TLS. The
+   * certificate must be valid for the name.
+   */
   readonly tls?: boolean | object;
   /** For each endpoint. Default 2000. */
   readonly timeoutMs?: number;
@@ -85,9 +88,10 @@ function openAt(
   const port = portToDial(endpoint, options.port);
   if (port === undefined)
     throw new DisgoverError('NO_ENDPOINT', `${quote(name)} has no port; pass the option "port"`);
-  const socket = tls
-    ? connectTls({ servername: name, ...(tls !== true && withTrustAnchors(tls)), host, port })
-    : connectTcp({ host, port });
+  const socket =
+    tls || wantsTls(endpoint)
+      ? connectTls({ servername: name, ...(typeof tls === 'object' && withTrustAnchors(tls)), host, port })
+      : connectTcp({ host, port });
   const keepAliveMs = Object(tls).keepAliveInitialDelay;
   return connected(socket, { host, port }, { runtime, timeoutMs, signal, keepAliveMs });
 }

@@ -87,7 +87,8 @@ export function onlyNoNodes(error: DisgoverError): DisgoverError {
   return error;
 }
 
-function after<Value, Result>(
+/** Calls `next` at once unless the value is a promise. */
+export function after<Value, Result>(
   value: Value | Promise<Value>,
   next: (value: Value) => Result | Promise<Result>,
 ): Result | Promise<Result> {

@@ -83,7 +83,7 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
         .get(this.#name)
         .then((pool) => listOf(isFar ? servingOf(pool.endpoints) : pool.nearest), String);
       const text = JSON.stringify(found);
-      const why = found.length === 0 && text !== run.last ? await pools.whyEmpty(this.#name) : undefined;
+      const why = found.length === 0 && text !== run.last ? pools.whyEmpty(this.#name) : undefined;
       if (run !== this.#run) return;
       // A name without endpoints is not cached, so each poll is a lookup.
       const pauseMs = typeof found === 'string' || found.length === 0 ? 5 * POLL_MS : POLL_MS;

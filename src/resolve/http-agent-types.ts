@@ -17,6 +17,6 @@ interface NameOptions {
   readonly connectTimeoutMs?: number;
 }
 
-/** Also the options of Node's agents. Those of TLS apply to endpoints whose URL begins with `https:`. */
+/** Also the options of Node's agents. Those of TLS apply to endpoints with a secure scheme, such as `https`. */
 export type HttpAgentOptions = HttpsAgentOptions;
 export type HttpsAgentOptions = NameOptions & https.AgentOptions;

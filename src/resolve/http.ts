@@ -104,10 +104,10 @@ function checkInit(init: unknown): void {
       throw badOption(`fetch: unknown option ${quote(name)} (did you mean "key"?)`);
 }
 
-/** A URL turns its host into lower case. The name as it was written comes first, if it has endpoints. */
+/** A URL turns its host into lower case. The name as it was written comes first, if it is registered. */
 async function ifRegistered(pools: Pools, name: string): Promise<string | undefined> {
   const pool = await pools.get(name, false, true).catch(() => undefined);
-  return pool?.endpoints.length ? name : undefined;
+  return pool === undefined || pools.isMiss(name) ? undefined : name;
 }
 
 /**
@@ -129,11 +129,11 @@ function intercept(
     const host = url.hostname;
     if (isOneFetch) required ??= host;
     const isStrict = host === required;
-    if (url.isAddress || !(isStrict || (host !== pools.source.host && !pools.isClosed && isName(host))))
-      return dispatch(request, handler);
+    const isOfDns = host === pools.source.host || (pools.isClosed && pools.isMiss(host));
+    if (url.isAddress || (!isStrict && (isOfDns || !isName(host)))) return dispatch(request, handler);
     const attempts = new Attempts(pools, (isStrict && options.name) || host, key?.(request), !isStrict);
     const signal = options.signal ?? request.signal;
-    void dispatchByName({ url, request, handler, dispatch, attempts, isStrict, signal, onFailed });
+    void dispatchByName({ url, request, handler, dispatch, attempts, signal, onFailed });
     return true;
   };
 }

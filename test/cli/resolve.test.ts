@@ -74,7 +74,7 @@ describe('names on the command line', () => {
         ['x'.repeat(256), 'no service or entity has the name'],
         ['paused', 'no healthy endpoint: Yw== ("c") is in maintenance: new disk'],
         ['c', 'is in maintenance: new disk'],
-        ['room', 'without a valid address'],
+        ['room', 'is neither a URL nor a host'],
       ] as const) {
         const { exitCode, message } = await ask('resolve', name);
         expect(message).to.include(reason);

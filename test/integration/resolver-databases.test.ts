@@ -7,7 +7,13 @@ import { Disgover } from '../../src/index.js';
 import { type Resolver, resolver } from '../../src/resolve/index.js';
 import { Hub, memory } from '../../transports/memory/index.js';
 import { pem } from '../support/certificates.js';
-import { type Database, databases, startDatabase, untilServedBy } from '../support/databases.js';
+import {
+  type Database,
+  type DatabaseServer,
+  databases,
+  startDatabase,
+  untilServedBy,
+} from '../support/databases.js';
 import { expectCode } from '../support/expect-code.js';
 import { suiteNeeds } from '../support/needs.js';
 import { until } from '../support/until.js';
@@ -51,7 +57,7 @@ describe('a database client with the sockets of a resolver', () => {
         return codes.filter((code) => code === 'ERR_NO_ENDPOINT').length >= 3;
       });
     };
-    return { ...client, findsNone };
+    return { ...client, codes, findsNone };
   }
 
   for (const [title, database] of Object.entries(databases))
@@ -78,6 +84,27 @@ describe('a database client with the sockets of a resolver', () => {
         await untilServedBy(client, await startInstance(database));
       });
     });
+
+  context('ioredis, with a server that is registered as rediss://,', () => {
+    suiteNeeds('redis-server');
+    let server: DatabaseServer;
+
+    beforeEach(async () => {
+      server = await startDatabase(databases.ioredis, true);
+      cleanups.unshift(server.kill);
+      await cluster.services.register('cache', { data: `rediss://127.0.0.1:${server.port}` });
+    });
+
+    it('speaks TLS without an option, and refuses a certificate that it does not trust', async () => {
+      const { codes } = await startClient(databases.ioredis);
+      await until(() => codes.length > 0);
+      expect(codes[0]).to.be.oneOf(['UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'SELF_SIGNED_CERT_IN_CHAIN']);
+    });
+
+    it('is served once it trusts the certificate', async () => {
+      await untilServedBy(await startClient(databases.ioredis, { ca, servername: CERTIFIED_NAME }), server);
+    });
+  });
 
   context('pg, with other settings,', () => {
     suiteNeeds('postgres');

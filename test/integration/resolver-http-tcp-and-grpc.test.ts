@@ -109,6 +109,15 @@ describe('the resolver', () => {
     return dispatcher.compose(names.interceptor(...options));
   };
 
+  /** The code of the error, or `passed on`. No request is sent. */
+  const failureOfIntercepted = (name: string) =>
+    new Promise((resolve) => {
+      const dispatch = names.interceptor()((_request: object, _handler: object) =>
+        Boolean(resolve('passed on')),
+      );
+      dispatch({ origin: `http://${name}` }, { onError: ({ code }: { code: string }) => resolve(code) });
+    });
+
   describe('fetch', () => {
     it('chooses an endpoint for each request or by key, and keeps the Host header', async () => {
       for (const label of 'ab') await register('web', { port: await echoing(label) });
@@ -491,12 +500,6 @@ describe('the resolver', () => {
     await put('sick-1', { service: 'sick', check });
     await put('ill', { check });
     await register('lost', { url: '/path' });
-    // The resolver gives an agent only a second to explain, and a stall can take longer.
-    const [services, find] = [client.services.bind(client), client.find.bind(client)];
-    Object.assign(client, {
-      services: (call: object) => services({ ...call, timeoutMs: 10_000 }),
-      find: (id: { name: string }, call: object) => find(id, { ...call, timeoutMs: 10_000 }),
-    });
     const why = (directory: Parameters<typeof resolver>[0], name: string) => {
       const { fetch, close } = resolver(directory);
       return fetch(`http://${name}/`)
@@ -505,7 +508,9 @@ describe('the resolver', () => {
     };
     for (const directory of [agent.cluster, client]) {
       expect(await why(directory, 'nobody')).to.match(/^ERR_NO_ENDPOINT .* no service or entity/);
-      expect(await why(directory, 'lost')).to.match(/^ERR_NO_ENDPOINT .* no usable address/);
+      expect(await why(directory, 'lost')).to.match(
+        /^ERR_NO_ENDPOINT .* data.url is neither a URL nor a host/,
+      );
       for (const name of ['sick', 'ill'])
         expect(await why(directory, name)).to.match(/^ERR_NO_ENDPOINT .* fail their checks/);
     }
@@ -814,15 +819,15 @@ describe('the resolver', () => {
       expect(await get('http://web/')).to.equal('a web/');
     });
 
-    it('leaves an unknown host to the next dispatcher while the agent is down', async () => {
-      const away = resolver(new AgentClient({ url: `http://${host}:${await freePort()}` }));
-      const origin = await new Promise((resolve) => {
-        const dispatch = away.interceptor()((sent: { origin: string }, _: object) =>
-          Boolean(resolve(sent.origin)),
-        );
-        dispatch({ origin: 'http://plain', path: '/' } as never, {});
-      });
-      expect(origin).to.equal('http://plain');
+    it('does not leave a name to DNS while the agent is down', async () => {
+      names = resolver(new AgentClient({ url: `http://${host}:${await freePort()}` }));
+      expect(await failureOfIntercepted('web')).to.equal('ERR_AGENT_NOT_RUNNING');
+    });
+
+    it('does not leave a name to DNS whose instances all fail', async () => {
+      names = resolver(client);
+      await client.put({ service: 'web' }, { check: { tcp: `${host}:${await freePort()}` } });
+      expect(await failureOfIntercepted('web')).to.equal('ERR_NO_ENDPOINT');
     });
 
     it('keeps the last list while a restarted agent does not know its cluster, and adds its new instances', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Contact } from '../../src/index.js';
-import { endpointOf, targetOf } from '../../src/resolve/endpoint.js';
+import { endpointOf, targetOf, wantsTls, whyNoEndpoint } from '../../src/resolve/endpoint.js';
 
 const transport = { type: 'tcp', host: '127.0.0.1', port: 6742 };
 const contact = (data: unknown) => ({ id: 'YQ==', data, transport }) as Contact;
@@ -42,12 +42,59 @@ describe('endpointOf', () => {
     [{ address: 'my_db.example.:80' }, 'my_db.example.:80'],
     [{ address: 'a:99999' }, undefined],
     [{ address: 'somebody@example.com' }, undefined],
+    ['https://10.0.0.7/api', '10.0.0.7:443', 'https', '/api'],
+    [{ host: 'a', ip: '10.0.0.7', port: 80 }, 'a:80'],
+    [{ host: 'a', port: 0 }, 'a'],
+    [{ url: 'http://a:81', port: 'web' }, 'a:81', 'http'],
   ];
   for (const [data, target, scheme, path = ''] of endpoints)
     it(`reads ${JSON.stringify(data)} as ${target}`, () => {
       const endpoint = endpointOf(contact(data));
       expect(endpoint && targetOf(endpoint)).to.equal(target);
       if (endpoint !== undefined) expect([endpoint.scheme, endpoint.path]).to.deep.equal([scheme, path]);
+    });
+
+  const descriptions = [
+    { ip: '127.0.0.1', bind: '0.0.0.0', health: 'http://localhost:80/health' },
+    { hostname: 'web-7f9c', server: 'nginx/1.25', endpoint: '/graphql' },
+    {
+      main: 'index.html',
+      image: 'redis:7',
+      allow: '10.0.0.0/8',
+      owner: 'ada@example.com',
+      since: '2020-01-01T10:00:00Z',
+    },
+    { docs: 'https://wiki.example/shop' },
+    { id: '10.0.0.7:80', version: '1.2.3.4', tags: ['10.0.0.7'], meta: { db: 'postgres://10.0.0.9' } },
+    { taggedAddresses: { wan: { address: '192.0.2.1' } } },
+  ];
+  for (const data of descriptions)
+    it(`takes the machine of the node for a port beside ${JSON.stringify(data)}`, () => {
+      expect(endpointOf(contact({ ...data, port: 80 }))).to.include({ host: '127.0.0.1', port: 80 });
+    });
+
+  const mistakes: [fields: object, reason: string][] = [
+    [{ data: { ip: '10.0.0.7', port: 80 } }, '"data.ip"'],
+    [{ data: { dbHost: 'db.example', port: 80 } }, '"data.dbHost"'],
+    [{ data: { uri: 'postgres://app:secret@db', port: 80 } }, '"data.uri"'],
+    [{ data: { where: 'fd00::7', port: 80 } }, '"data.where"'],
+    [{ data: { primary: 'db.example:80', port: 80 } }, '"data.primary"'],
+    [{ data: { api: 'https://shop.example' } }, '"data.api"'],
+    [{ data: { endpoint: 'http://127.0.0.1:9000' } }, '"data.endpoint"'],
+    [{ data: { db: { hosts: ['db.example'] } } }, '"data.db.hosts.0"'],
+    [{ data: '10.0.0.7:80' }, '"data"'],
+    [{ host: '10.0.0.7', data: { port: 80 } }, '"host"'],
+    [{ port: 81, data: { host: 'a' } }, 'port is outside data'],
+    [{ data: { host: 'a', port: '80/tcp' } }, 'data.port is not'],
+    [{ data: { url: '/path' } }, 'data.url is neither'],
+  ];
+  for (const [fields, reason] of mistakes)
+    it(`gives none for ${JSON.stringify(fields)}, and the reason names the field`, () => {
+      const mistaken = { ...contact(undefined), ...fields };
+      expect(endpointOf(mistaken)).to.equal(undefined);
+      expect(whyNoEndpoint([mistaken]))
+        .to.include(reason)
+        .and.not.include('secret');
     });
 
   it('takes the first address of a node that has several, and none of a node that has none', () => {
@@ -70,5 +117,25 @@ describe('endpointOf', () => {
     expect(endpointOf({ id: 'YQ==', transport: { type: 'tcp', host } } as object as Contact)).to.equal(
       undefined,
     );
+  });
+});
+
+describe('wantsTls', () => {
+  it('is true for the schemes whose connections begin with TLS', () => {
+    const secure = [
+      'https',
+      'wss',
+      'REDISS',
+      'amqps',
+      'mqtts',
+      'ldaps',
+      'grpcs',
+      'tls',
+      'stomp+ssl',
+      'neo4j+s',
+    ];
+    const plain = ['http', 'ws', 'redis', 'nats', 'postgres', 'dns', 'mongodb+srv'];
+    const isSecure = (scheme: string) => wantsTls(endpointOf(contact(`${scheme}://a`)) ?? expect.fail());
+    expect([...secure, ...plain].filter(isSecure)).to.deep.equal(secure);
   });
 });

@@ -100,6 +100,21 @@ describe('names.socket', () => {
     expect((await once(socket, 'error'))[0].code).to.equal('ECONNRESET');
   });
 
+  for (const options of [{}, { tls: false }])
+    it(`sends no clear text to a secure scheme, with the options ${JSON.stringify(options)}`, async () => {
+      const received: Buffer[] = [];
+      const server = createServer((socket) =>
+        socket.once('data', (bytes) => received.push(bytes) && socket.end()),
+      );
+      servers.push(server);
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      const url = `rediss://127.0.0.1:${(server.address() as AddressInfo).port}`;
+      await cluster.services.register('db', { data: { url } });
+      await once(names.socket('db', options).end('AUTH open-sesame'), 'error');
+      const TLS_HANDSHAKE = 22;
+      expect(received.map(([type]) => type)).to.deep.equal([TLS_HANDSHAKE]);
+    });
+
   it('speaks TLS, by its option or under tls.connect', async () => {
     await serve(createTlsServer(pair('server'), (socket) => socket.end('secret')));
     for (const socket of [

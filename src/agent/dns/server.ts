@@ -7,7 +7,7 @@ import { checkHost, endpoint, isWildcard } from '../../base/address/host.js';
 import { DisgoverError, shown } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { listenError } from '../../io/sockets/listen-error.js';
-import { endpointOf } from '../../resolve/endpoint.js';
+import { hostsOfNode } from '../../resolve/misplaced-address.js';
 import type { AgentDeps } from '../deps.js';
 import { maxOpenFiles } from '../metrics/process-metrics.js';
 import { Clients } from './clients.js';
@@ -36,7 +36,7 @@ interface Handlers {
 export async function serveDns(deps: AgentDeps, options: DnsOptions): Promise<DnsServer> {
   const { runtime, metrics, node } = deps;
   const settings = settingsOf(options);
-  const ownHost = isWildcard(checkHost(options.host)) ? endpointOf(node.contact)?.host : options.host;
+  const ownHost = isWildcard(checkHost(options.host)) ? hostsOfNode(node.contact)[0] : options.host;
   const responder = new Responder(deps, settings, ownHost ?? '');
   const clients = new Clients(settings.resolvers, runtime);
   const connections = new Set<Socket>();

@@ -7,7 +7,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { endpointOf } from '../../resolve/endpoint.js';
+import { addressIn, endpointOf } from '../../resolve/endpoint.js';
 import type { AgentDeps } from '../deps.js';
 import { type Check, readChecks } from './check.js';
 import { withCheckIds } from './check-ids.js';
@@ -175,7 +175,7 @@ function registrationOf(
   node: string,
   addedChecksOf: (id: ContactId) => readonly Check[] = () => [],
 ) {
-  const contact = { id: consulId(node, id), service: name, data: { ...data, ...addressIn(data), id } };
+  const contact = { id: consulId(node, id), service: name, data: { ...data, ...plainAddressIn(data), id } };
   const checks = readChecks(undefined, given).map((check) => ({
     name: `Service '${name}' check`,
     // The agent's start does not show that the service runs.
@@ -186,8 +186,8 @@ function registrationOf(
 }
 
 /** Consul's routes read only a plain `address` and `port`. */
-function addressIn(data: DeclaredService['data']): object | undefined {
+function plainAddressIn(data: DeclaredService['data']): object | undefined {
   const { scheme, host: address, port, path } = endpointOf({ data } as Contact) ?? {};
-  const url = (scheme || path) && (data?.url || data?.address || data?.host);
+  const url = (scheme || path) && addressIn(data)?.value;
   return address === undefined ? undefined : { address, ...(port && { port }), ...(url ? { url } : {}) };
 }

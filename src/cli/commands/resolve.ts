@@ -7,7 +7,7 @@ import type { AgentClient, Entry } from '../../client/index.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
 import { checkReady, namedAtAgent } from '../../resolve/at-agent.js';
-import { type Endpoint, targetOf } from '../../resolve/endpoint.js';
+import { type Endpoint, targetOf, whyNoEndpoint } from '../../resolve/endpoint.js';
 import { contactsNamed, endpointsOf, otherCase } from '../../resolve/endpoints.js';
 import type { Context } from '../context.js';
 import { watchFlag } from '../input/flags.js';
@@ -113,8 +113,7 @@ function endpointText({ scheme, path, ...target }: Row): string {
 }
 
 function whyNone(name: string, { contacts, failing = [] }: Named): string {
-  if (contacts.length > 0)
-    return `${quote(name)} is registered without a valid address in data.url, data.address or data.host`;
+  if (contacts.length > 0) return `${quote(name)} ${whyNoEndpoint(contacts)}`;
   const [first, ...others] = failing;
   if (first?.health === undefined) return `no service or entity has the name ${quote(name)}`;
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;

@@ -85,7 +85,7 @@ export class Guard {
     return {
       'Access-Control-Allow-Origin': origin,
       'Access-Control-Expose-Headers':
-        'ETag, Location, Retry-After, X-Disgover-Index, X-Disgover-Handle, X-Disgover-Health, X-Disgover-Warning',
+        'ETag, Location, Retry-After, X-Disgover-Index, X-Disgover-Handle, X-Disgover-Health',
       Vary: 'Origin',
     };
   }

@@ -1,6 +1,6 @@
 // Exports the instances of services in the formats of Prometheus and Traefik.
 
-import { targetOf } from '../../../resolve/endpoint.js';
+import { targetOf, wantsTls } from '../../../resolve/endpoint.js';
 import { json } from '../answer.js';
 import { longJson } from '../long-list.js';
 import { text, where } from '../query.js';
@@ -43,7 +43,7 @@ function targetGroup({ id, service, endpoint, details }: ServiceInstance): objec
       [labelOf('id')]: id,
       [labelOf('service')]: service,
       ...Object.fromEntries(labels),
-      ...(endpoint.scheme === 'https' && { __scheme__: 'https' }),
+      ...(wantsTls(endpoint) && { __scheme__: 'https' }),
     },
   };
 }
@@ -55,7 +55,7 @@ async function traefikConfiguration(instances: AsyncIterable<ServiceInstance>): 
   const servers = new Map<string, { readonly url: string }[]>();
   for await (const { service, endpoint } of instances) {
     if (!isYamlKey(service)) continue;
-    const scheme = /^(?:https|wss)$/.test(endpoint.scheme ?? '') ? 'https' : 'http';
+    const scheme = wantsTls(endpoint) ? 'https' : 'http';
     const others = servers.get(service) ?? [];
     others.push({ url: `${scheme}://${targetOf(endpoint)}` });
     servers.set(service, others);

@@ -1,7 +1,7 @@
 // Routes of the list of servers, a simple registry for programs in any language.
 
 import type { Contact } from '../../../index.js';
-import { endpointOf, targetOf } from '../../../resolve/endpoint.js';
+import { addressIn, endpointOf, targetOf } from '../../../resolve/endpoint.js';
 import type { AgentDeps } from '../../deps.js';
 import { type Instance, instanceOf, isNewer } from '../../registry/instances.js';
 import { json, type Reply } from '../answer.js';
@@ -109,7 +109,6 @@ async function serverList({ cluster, instances, registry, runtime }: AgentDeps):
 /** `10.0.0.7:80`, with the path if there is one. The node's host alone does not count as an address. */
 function addressOf(contact: Contact): string | undefined {
   const endpoint = endpointOf(contact);
-  const { url, address, host } = Object(contact.data) as Readonly<Record<string, unknown>>;
-  if (endpoint === undefined || !(endpoint.port || url || address || host)) return undefined;
+  if (endpoint === undefined || !(endpoint.port || addressIn(contact.data))) return undefined;
   return `${targetOf(endpoint)}${endpoint.path === '/' ? '' : endpoint.path}`;
 }

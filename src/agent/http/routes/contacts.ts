@@ -3,7 +3,7 @@
 import { DisgoverError } from '../../../base/errors.js';
 import { bytesOfContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
-import { misplacedAddress } from '../../../base/misplaced-address.js';
+import { checkWeight } from '../../../base/weight.js';
 import type { Contact } from '../../../index.js';
 import { fields, PROBED_KINDS } from '../../registry/check.js';
 import { etagOf } from '../../registry/contact-versions.js';
@@ -58,7 +58,6 @@ const registered = {
     ...currentContact.headers,
     'X-Disgover-Handle': 'Send it with later writes, so that they act only on this registration.',
     'X-Disgover-Health': '`passing`, `warning`, `critical` or `maintenance`.',
-    'X-Disgover-Warning': 'Present if the contact has a probable mistake, such as an address outside `data`.',
   },
 };
 const isNew = {
@@ -81,6 +80,7 @@ async function put(
   { contact: given, ...terms }: Entity,
 ): Promise<Reply> {
   call.checkMayRegister(given);
+  checkWeight(given);
   // An entry of the list of servers ends the older one at its address.
   const server = instanceOf(given as Contact);
   const older = server && instances.get(server.address);
@@ -92,12 +92,10 @@ async function put(
     isAbandoned: () => call.outgoing.destroyed || call.incoming.socket.readableEnded,
     whyNotReady,
   });
-  const warning = misplacedAddress(given);
   const headers = {
     ETag: etagOf(contact),
     'X-Disgover-Handle': handle,
     'X-Disgover-Health': health?.status ?? 'passing',
-    ...(warning && { 'X-Disgover-Warning': warning.message }),
     ...(isNew && { Location: `/v1/contacts/${encodeURIComponent(contact.id)}` }),
   };
   return json(shownContact(contact), headers, isNew ? 201 : 200);

@@ -5,7 +5,8 @@
 import type { Health } from '../../../../cluster/directory/row-state.js';
 import type { Member } from '../../../../cluster/index.js';
 import type { Contact, ContactId } from '../../../../index.js';
-import { endpointOf, tagsOf } from '../../../../resolve/endpoint.js';
+import { addressIn, endpointOf, tagsOf } from '../../../../resolve/endpoint.js';
+import { misplacedAddress } from '../../../../resolve/misplaced-address.js';
 import { kindOf } from '../../../registry/check.js';
 import { defaultCheckId, hasConsulId } from '../../../registry/consul-id.js';
 import { instanceOf as serverOf } from '../../../registry/instances.js';
@@ -154,6 +155,9 @@ function instanceOf(
   const { id, service: name, data } = contact;
   if (typeof name !== 'string' || !fitsInPath(name)) return undefined;
   const isOfConsul = hasConsulId(contact, host.node.ID);
+  // Without an address, Consul's clients call the agent's machine.
+  if (isOfConsul && addressIn(data) === undefined && misplacedAddress(contact) !== undefined)
+    return undefined;
   const service = isOfConsul ? serviceOf(contact, name, data as ServiceData) : nativeServiceOf(contact, name);
   return service && { id, host, service, checks: checksOf(service), server: serverOf(contact)?.address };
 }
