@@ -6,10 +6,12 @@ import {
   bytesOfBase64,
   type Contact,
   canonicalText,
+  checkArbiterHooks,
   DisgoverError,
   declaredSetOf,
   described,
   descriptionOf,
+  isSetOf,
   quote,
   type SharedArbiter,
   typeName,
@@ -17,6 +19,7 @@ import {
   vectorClock,
   withSets,
 } from '../src/plugin.js';
+import { almostBeginsWith } from './lib/near-misses.js';
 
 /** The arbiter options of a node, such as the result of `gSet(…)` or the exports of your own module. */
 export interface RuleOptions extends Partial<SharedArbiter> {
@@ -33,6 +36,8 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
  * Gives each name to the rule with the longest matching prefix, with all the hooks of that rule. `fallback` gets
  * all other names, and ids that are not text, such as random ones. Rules see the whole id, with its prefix.
  *
+ * `arbiterDefaults` throws `ERR_BAD_CONTACT` for a rule's set whose name misses the rule's prefix by a typo.
+ *
  * If a rule is `signed()`, **create one instance per node**.
  * @throws DisgoverError `ERR_BAD_OPTION`.
  */
@@ -41,7 +46,8 @@ export function byPrefix(
   fallback: Rule = vectorClock(),
 ): SharedArbiter {
   const prefixed = readRules(rules);
-  const other = readRule('the fallback', fallback);
+  // A copy, so that it differs from a rule of a prefix that is the same object.
+  const other = { ...readRule('the fallback', fallback) };
   const all = [...prefixed, ['', other] as const];
 
   // The engine asks about one id many times in a row.
@@ -62,8 +68,21 @@ export function byPrefix(
   };
   arbiter.forId = (id) => ruleOf(id).arbiter;
   arbiter.prefixes = all.flatMap(([prefix, rule]) => [prefix, ...(rule.arbiter.prefixes ?? [])]);
-  arbiter.warnings = all.flatMap(([, rule]) => rule.arbiter.warnings ?? []);
   withSets(arbiter, (contact: Contact) => declaredSetOf(ruleOf(contact.id).arbiter, contact));
+  arbiter.declaresSets = all.some(([, rule]) => rule.arbiter.declaresSets);
+
+  /** The fallback would let one host's set replace the others' without a word. */
+  function checkNoNearMiss(contact: Contact): void {
+    const name = textOf(contact.id);
+    const [meant] =
+      prefixed.find(([prefix, rule]) => isSetOf(rule.arbiter, contact) && almostBeginsWith(name, prefix)) ??
+      [];
+    if (meant === undefined || declaredSetOf(other.arbiter, contact) !== false) return;
+    throw new DisgoverError(
+      'BAD_CONTACT',
+      `byPrefix: ${quote(name)} is a set by the rule of ${quote(meant)}, but does not begin with that prefix. Correct the name or the prefix. If it is no set, give its own prefix a rule`,
+    );
+  }
 
   const arbiterAdmission: ArbiterAdmission = (candidate, context) => {
     const admit = ruleOf(context.about ?? candidate.id).arbiterAdmission;
@@ -75,7 +94,9 @@ export function byPrefix(
   return {
     arbiter: described(arbiter, `by-prefix ${canonicalText(names)}`),
     arbiterDefaults(contact, context) {
-      const fill = ruleOf(context.about ?? contact.id).arbiterDefaults;
+      const rule = ruleOf(context.about ?? contact.id);
+      if (rule === other) checkNoNearMiss(contact);
+      const fill = rule.arbiterDefaults;
       return fill ? fill(contact, context) : contact;
     },
     ...(all.some(([, rule]) => rule.arbiterAdmission) && { arbiterAdmission }),
@@ -95,6 +116,7 @@ function readRules(rules: Readonly<Record<string, Rule>>): (readonly [string, Ru
     if (prefix === '') throw badOption('a prefix is empty: pass that rule as the second argument');
     if (utf8(prefix).length > NAME_BYTES || /\p{Surrogate}/u.test(prefix))
       throw badOption(`no name can begin with ${quote(given)}`);
+    if (prefix.endsWith('*')) throw badOption(`a prefix is no pattern: leave out the * of ${quote(given)}`);
     if (read.has(prefix)) throw badOption(`the prefix ${quote(prefix)} has two rules`);
     read.set(prefix, readRule(`the rule of ${quote(given)}`, rule));
   }
@@ -105,11 +127,7 @@ function readRule(which: string, given: Rule): RuleOptions {
   const rule = typeof given === 'function' ? { arbiter: given } : given;
   if (typeof rule?.arbiter !== 'function')
     throw badOption(`${which} must be a function or an object with arbiter(), got ${typeName(given)}`);
-  for (const option of ['arbiterDefaults', 'arbiterAdmission', 'arbiterParts', 'arbiterName'] as const) {
-    const type = option === 'arbiterName' ? 'string' : 'function';
-    if (rule[option] !== undefined && typeof rule[option] !== type)
-      throw badOption(`${which}: ${option} must be a ${type}, got ${typeName(rule[option])}`);
-  }
+  checkArbiterHooks(`byPrefix: ${which}`, rule);
   return rule;
 }
 

@@ -16,7 +16,8 @@ export type { ComposeOptions, FieldRule };
  *
  * `arbiterDefaults` calls that of `rest`, and throws what a rule's `check` refuses. If the contact cannot
  * carry the fields but has one, or would lose to the known version, it throws `ERR_BAD_CONTACT` or
- * `ERR_CONTACT_TOO_LARGE`.
+ * `ERR_CONTACT_TOO_LARGE`. It also throws `ERR_BAD_CONTACT` if a path matches nothing, but would with or without a
+ * leading `data.`, or without a typo.
  * @throws DisgoverError `ERR_BAD_OPTION` for an invalid arbiter, rule or path, or if the `maxBytes` add up to
  * more than 2,560.
  */

@@ -8,7 +8,6 @@ import {
   DisgoverError,
   described,
   limits,
-  quote,
   type SharedArbiter,
   typeName,
   utf8,
@@ -43,7 +42,7 @@ const LARGE = { maxEntries: limits.largeSetEntries, maxBytes: limits.largeSetByt
  * refuses new elements.
  *
  * `arbiterDefaults` is that of `vectorClock`. It also throws the errors of `union` and `compose` if the set
- * or the rest of the contact is too large.
+ * or the rest of the contact is too large, or if the set is near `path` instead of at it.
  * @throws DisgoverError `ERR_BAD_OPTION`.
  */
 export function gSet(options: GSetOptions): SharedArbiter {
@@ -60,15 +59,10 @@ export function gSet(options: GSetOptions): SharedArbiter {
   const description = `g-set ${canonicalText({ path, ...boundsOf(bounds) })}`;
 
   function within(contactBytes: number, rule: FieldRule): Arbiter {
-    const rules = composeWithin(contactBytes, { rest: vectorClock(), fields: { [`data.${path}`]: rule } });
-    rules.arbiter.mismatchOf = (set, part) => mismatchOf(set, part, place);
-    return {
-      arbiter: described(rules.arbiter, description),
-      arbiterDefaults(contact, context) {
-        checkPlace(contact, path);
-        return rules.arbiterDefaults(contact, context);
-      },
-    };
+    const options = { rest: vectorClock(), fields: { [`data.${path}`]: rule } };
+    const { arbiter, arbiterDefaults } = composeWithin(contactBytes, options, spellWithinData);
+    arbiter.mismatchOf = (set, part) => mismatchOf(set, part, place);
+    return { arbiter: described(arbiter, description), arbiterDefaults };
   }
 
   const bounded = within(limits.contactBytes, boundedRule);
@@ -134,13 +128,7 @@ function encodedBytesOf({ id, ...fields }: Contact): number {
   return 1 + idBytes + utf8(canonicalText(fields)).length;
 }
 
-/** Catches a path that starts with `data.`, as paths of `compose` do. Such a set would never be merged. */
-function checkPlace(contact: Contact, path: string): void {
-  if (!path.startsWith('data.') || read(contact, ['data', ...path.split('.')]) !== undefined) return;
-  if (read(contact, path.split('.')) === undefined) return;
-  const meant = path.slice('data.'.length);
-  throw new DisgoverError(
-    'BAD_CONTACT',
-    `gSet: the path begins within data: write ${quote(meant)}, not ${quote(path)}`,
-  );
+/** The option `path` begins within `data`, so it cannot name a field outside. */
+function spellWithinData([first, ...within]: Path): string | undefined {
+  return first === 'data' && within.length > 0 ? within.join('.') : undefined;
 }

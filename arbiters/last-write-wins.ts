@@ -4,6 +4,7 @@ import {
   type Arbiter,
   type Contact,
   checkClock,
+  DisgoverError,
   described,
   greatest,
   isClock,
@@ -26,7 +27,12 @@ import {
  * the future therefore wins until it is overwritten. If writers are untrusted, refuse it before the merge.
  * @throws DisgoverError `ERR_BAD_CLOCK` for an invalid timestamp; `ERR_CLOCK_EXHAUSTED` after the last one.
  */
-export function lastWriteWins(): Arbiter {
+export function lastWriteWins(options?: never): Arbiter {
+  if (options !== undefined)
+    throw new DisgoverError(
+      'BAD_OPTION',
+      'lastWriteWins takes no options: to compare a field of your own, use byRank',
+    );
   return {
     arbiter: described(
       greatest(withoutInvalidTimestamp, (a, b) => timestampOf(a) - timestampOf(b)),

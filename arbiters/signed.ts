@@ -14,9 +14,9 @@ import {
   descriptionOf,
   type Identity,
   isClock,
+  isSetOf,
   limits,
   Refusal,
-  type SharedArbiter,
   successor,
   typeName,
   utf8,
@@ -53,10 +53,8 @@ interface Newest {
 /** Room for `"withdrawn":true,` and a longer `seq` in the contact's withdrawal. */
 const WITHDRAWAL_BYTES = 20;
 
-/** The shipped arbiters that merge, alone or as a rule of `byPrefix`. */
-const MERGING = /(^|")(g-set|compose) /;
 const CANNOT_MERGE =
-  "signed: a merge has no signature, so finds return only one host's share of a set. Give sets their own names: byPrefix({ 'workers/': gSet(…) }, signed())";
+  "signed: a merge has no signature, so finds would return only one host's part of a set. Give sets their own names: byPrefix({ 'workers/': gSet(…) }, signed())";
 
 /**
  * Signs registrations, and accepts remote contacts only with their owner's signature. **Create one instance
@@ -68,6 +66,7 @@ const CANNOT_MERGE =
  * `withdrawn: true`, no `data`, and the next `seq`, so it cannot end a later version. Besides the errors of
  * `inner` and `ERR_CLOCK_EXHAUSTED`, it throws:
  * - `ERR_BAD_OPTION` if a second node uses the instance;
+ * - `ERR_BAD_CONTACT` if `inner` declares the contact a set;
  * - `ERR_KEY_REQUIRED` if there is no key;
  * - `ERR_ID_KEY_MISMATCH` for a 20-byte id that is not the key's id;
  * - `ERR_CONTACT_TOO_LARGE` if the contact's withdrawal would not fit.
@@ -83,14 +82,15 @@ const CANNOT_MERGE =
  *
  * `arbiter` keeps the incumbent if the owners differ. That depends on the order of arrival, but happens only
  * if two owners claim one name. For one owner, the greater `seq` wins, then a live contact over a withdrawal,
- * then the choice of `inner`. If `inner` merges, the greater canonical JSON wins instead: a merge has no
- * valid signature, so signed sets are not united. The node warns of that when it starts.
- * @throws DisgoverError `ERR_BAD_OPTION`.
+ * then the choice of `inner`. If `inner` returns neither, the greater canonical JSON wins, because a merge has no
+ * valid signature.
+ * @throws DisgoverError `ERR_BAD_OPTION`, also if `inner` is a `gSet` or comes from `compose`.
  */
 export function signed(options: SignedOptions<ArbiterOptions> = {}): Required<Arbiter> {
   checkOptionNames('signed', options, ['inner', 'identity']);
   const { inner: given = vectorClock(), identity } = options;
-  const inner = readInner('inner', given);
+  if (given?.arbiter?.mergeFields) throw new DisgoverError('BAD_OPTION', CANNOT_MERGE);
+  const inner = readInner('signed: inner', given);
   if (identity !== undefined && typeof identity?.sign !== 'function')
     throw new DisgoverError('BAD_OPTION', `identity must be an Identity, got ${typeName(identity)}`);
 
@@ -102,7 +102,6 @@ export function signed(options: SignedOptions<ArbiterOptions> = {}): Required<Ar
 
   const innerName = descriptionOf(inner.arbiter) ?? 'custom';
   const arbiter: ArbiterFunction = (incumbent, candidate) => decide(inner, incumbent, candidate);
-  if ((inner as SharedArbiter).arbiterParts || MERGING.test(innerName)) arbiter.warnings = [CANNOT_MERGE];
 
   return {
     arbiter: described(arbiter, `signed ${innerName}`),
@@ -113,6 +112,7 @@ export function signed(options: SignedOptions<ArbiterOptions> = {}): Required<Ar
       const signer = signerOf(contact, identity, context.identity);
       checkOwner(contact, signer);
       const filled = inner.arbiterDefaults(contact, context);
+      if (isSetOf(inner.arbiter, filled)) throw new DisgoverError('BAD_CONTACT', CANNOT_MERGE);
       const follows = seqOfOwner(known, signer);
       if (!isWithdrawal && isSignedAlready(filled, signer, known)) return filled;
       if (isWithdrawal) {

@@ -17,6 +17,7 @@ export { checkUrlPath } from './base/address/url-path.js';
 export { checkClock, isClock, successor } from './base/arbiter/clock.js';
 export { described, descriptionOf } from './base/arbiter/described.js';
 export { greatest, without } from './base/arbiter/greatest.js';
+export { checkArbiterHooks } from './base/arbiter/hooks.js';
 export { declaredSetOf, isSetOf, neverMerges } from './base/arbiter/sets.js';
 export { canonicalText, compareText } from './base/arbiter/text.js';
 export {
@@ -83,6 +84,6 @@ export { limits } from './base/limits.js';
 export { Dials } from './base/links/dials.js';
 export { type MessageCarrier, MessageLink } from './base/links/message-link.js';
 export { WaitingFrames } from './base/links/waiting-frames.js';
-export { checkOptionNames, unknownName } from './base/option-names.js';
+export { checkOptionNames, nearest, unknownName } from './base/option-names.js';
 export { canonicalJson, isSameJson, jsonBytesOf } from './base/wire/json.js';
 export { pemOf } from './io/files/pem.js';

@@ -20,9 +20,15 @@ import {
  */
 export function byRank<Data = unknown>(
   rankOf: (contact: Contact<Data>) => number | null | undefined,
+  options?: never,
 ): ArbiterWithDefaults<Data> {
   if (typeof rankOf !== 'function')
     throw new DisgoverError('BAD_OPTION', `byRank takes a function, got ${typeName(rankOf)}`);
+  if (options !== undefined)
+    throw new DisgoverError(
+      'BAD_OPTION',
+      'byRank takes no options: to prefer lower numbers, negate the rank',
+    );
   const newest = vectorClock<Data>();
 
   function numberOf(contact: Contact<Data>): number {

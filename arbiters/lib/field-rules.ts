@@ -15,11 +15,13 @@ import {
   quote,
   Refusal,
   typeName,
+  unknownName,
   utf8,
   withSets,
 } from '../../src/plugin.js';
 import { obstacle, type Path, parsePath, put, read, remove } from './field-path.js';
 import { readInner } from './inner.js';
+import { isMisspelling, nearPaths } from './near-misses.js';
 
 /** Merges one field. Like an arbiter, it must be pure, idempotent, commutative and associative. */
 export interface FieldRule {
@@ -60,14 +62,20 @@ interface Carrier {
 
 /** The least room for the rest of a contact. The longest id takes 340 characters of JSON. */
 const REST_BYTES = 512;
+const RULE_FIELDS = ['maxBytes', 'merge', 'check', 'countDropped'];
 
-/** `compose`, for merges of up to `contactBytes`. */
-export function composeWithin(contactBytes: number, options: ComposeOptions<ArbiterOptions>): Arbiter {
+/** `compose`, for merges of up to `contactBytes`. `spell` writes a path as the user does in the options. */
+export function composeWithin(
+  contactBytes: number,
+  options: ComposeOptions<ArbiterOptions>,
+  spell: (path: Path) => string | undefined = (path) => path.join('.'),
+): Arbiter {
   checkOptionNames('compose', options, ['rest', 'fields']);
   const { fields } = options;
+  const inner = readInner('compose: rest', options.rest);
   // The rest must fit beside the fields.
-  const largeSet = options.rest?.arbiter?.largeSet;
-  const rest = readInner('compose: rest', largeSet && !largeSet.custom ? largeSet.abridged : options.rest);
+  const { largeSet } = inner.arbiter;
+  const rest = largeSet && !largeSet.custom ? largeSet.abridged : inner;
   checkRules(fields);
   const parts = Object.entries(fields).map(([name, rule]) => ({ name, path: parsePath(name), rule }));
   checkApart(parts);
@@ -128,6 +136,24 @@ export function composeWithin(contactBytes: number, options: ComposeOptions<Arbi
     return answers.includes(true) || (answers.includes(undefined) ? undefined : false);
   }
 
+  /** `rest` would decide such a field, so that one host's value would replace the others' without a word. */
+  function checkNoNearMiss(contact: Contact, { name, path, rule }: Part): void {
+    const near = nearPaths(contact, path).find((other) => {
+      const value = read(contact, other);
+      const isOfRule = declaredSetOf(rule.merge, value) ?? checkSync(name, rule.check?.(value)) === undefined;
+      return isOfRule && !parts.some((part) => overlap(part.path, other));
+    });
+    if (near === undefined) return;
+    const meant = spell(near);
+    const remedy =
+      meant === undefined ? '' : `Write ${quote(meant)}, not ${quote(spell(path) ?? name)}, as the path, or `;
+    throw new DisgoverError(
+      'BAD_CONTACT',
+      `the arbiter merges ${quote(name)}, but the contact has ${quote(near.join('.'))} instead. ${remedy || 'Either '}move the field. If it is not meant to be merged, rename it, or give the name another rule with byPrefix`,
+    );
+  }
+
+  arbiter.fieldPaths = Object.keys(fields);
   arbiter.mergeFields = (earlier: Contact | undefined, latest: Contact): Contact => {
     const [current, arriving] = [carrierOf(earlier ?? latest), carrierOf(latest)];
     if (current instanceof Refusal || arriving instanceof Refusal) return arbiter(undefined, latest);
@@ -140,14 +166,20 @@ export function composeWithin(contactBytes: number, options: ComposeOptions<Arbi
       0,
     );
   const description = describe(rest, parts);
+  withSets(description === undefined ? arbiter : described(arbiter, description), hasSet);
+  arbiter.declaresSets = [rest.arbiter, ...parts.map(({ rule }) => rule.merge)].some(
+    (decision) => Object(decision).declaresSets,
+  );
   return {
-    arbiter: withSets(description === undefined ? arbiter : described(arbiter, description), hasSet),
+    arbiter,
     arbiterDefaults(contact, context) {
       const filled = rest.arbiterDefaults(contact, context);
       // Refuse invalid JSON first, so that the rules never see it and the message gives its path.
       canonicalText(filled);
-      for (const { name, path, rule } of parts) {
+      for (const part of parts) {
+        const { name, path, rule } = part;
         const value = read(filled, path);
+        if (value === undefined) checkNoNearMiss(filled, part);
         const refusal = value === undefined ? undefined : checkSync(name, rule.check?.(value));
         if (refusal !== undefined) throw DisgoverError.from(refusal.within(name));
       }
@@ -179,15 +211,27 @@ function checkApart(parts: readonly Part[]): void {
   }
 }
 
+/** Whether one path lies within the other, or both are the same. */
+function overlap(one: Path, other: Path): boolean {
+  return one.slice(0, other.length).every((key, i) => key === other[i]);
+}
+
 function checkRules(fields: unknown): void {
   if (typeName(fields) !== 'object') throw badOption(`fields must be an object, got ${typeName(fields)}`);
   for (const [name, rule] of Object.entries(fields as object)) {
-    const { merge, maxBytes } = Object(rule) as Partial<FieldRule>;
+    const { merge, maxBytes, check, countDropped } = Object(rule) as Partial<FieldRule>;
     const hint = typeof rule === 'function' ? ': call it, union()' : '';
     if (typeof merge !== 'function')
       throw badOption(`fields: the rule of ${quote(name)} lacks merge()${hint}`);
     if (!Number.isInteger(maxBytes) || (maxBytes as number) < 0)
       throw badOption(`fields: the rule of ${quote(name)} needs maxBytes, an integer from 0`);
+    for (const [method, value] of Object.entries({ check, countDropped }))
+      if (value !== undefined && typeof value !== 'function')
+        throw badOption(`fields: the rule of ${quote(name)}: ${method} must be a function`);
+    // A rule may have fields of its own, such as those of its class.
+    for (const key of Object.keys(rule))
+      if (RULE_FIELDS.some((known) => isMisspelling(key, known)))
+        throw badOption(`fields: the rule of ${quote(name)}: ${unknownName('option', key, RULE_FIELDS)}`);
   }
 }
 

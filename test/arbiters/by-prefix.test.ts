@@ -6,6 +6,7 @@ import { signed } from '../../arbiters/signed.js';
 import { type ArbiterFunction, type Contact, contactIdOfBytes, idOf } from '../../src/index.js';
 import { descriptionOf, greatest } from '../../src/plugin.js';
 import { identityOf } from '../support/agent-machines.js';
+import { expectThrowsCode } from '../support/expect-code.js';
 import { outcome, put, remove, restart, story } from '../support/simulated-agents.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 import { checkArbiter } from '../support/untimed-arbiter-check.js';
@@ -52,7 +53,7 @@ describe('byPrefix', () => {
   });
 
   it('refuses bad rules', () => {
-    const prefixes = ['', '\ud800', 'x'.repeat(256)].map((prefix) => ({ [prefix]: priority }));
+    const prefixes = ['', 'db/*', '\ud800', 'x'.repeat(256)].map((prefix) => ({ [prefix]: priority }));
     const rules = [null, {}, { arbiter: priority, arbiterParts: 1 }].map((a) => ({ a }));
     const twice = { é: priority, 'e\u0301': priority };
     for (const bad of [undefined, null, [], new Map(), signed(), twice, ...prefixes, ...rules])
@@ -124,14 +125,24 @@ describe('byPrefix', () => {
     ),
   );
 
-  it('is the remedy in the warning about a signed set', async () => {
-    const nodes = new SimulatedGroup(1, { logger });
-    const signedSet = () => signed({ inner: gSet({ path: 'workers' }) });
-    await nodes.run(async () => {
-      for (const [i, options] of [signedSet(), byPrefix({ a: signedSet() }), mixed('key')].entries())
-        await nodes.start(`n${i}`, [], { id: undefined as never, identity: identityOf(`${i}`), ...options });
-      const codes = nodes.all.map((node) => node.snapshot().warnings.map(({ code }) => code));
-      expect(codes).to.eql([['ERR_BAD_OPTION'], ['ERR_BAD_OPTION'], []]);
+  describe('with a rule for sets', () => {
+    const { arbiterDefaults } = byPrefix({
+      'workers/': gSet({ path: 'members' }),
+      'worker/notes/': priority,
+    });
+    const register = (name: string, data: object) => () =>
+      arbiterDefaults({ id: idOf(name), data }, { now: 1, known: undefined });
+
+    for (const name of ['workers', 'worker/print', 'Workers/print', 'workers-print', '/workers/print'])
+      it(`refuses a set with the name ${name}, which just misses the prefix`, () => {
+        const { message } = expectThrowsCode(register(name, { members: ['ada'] }), 'ERR_BAD_CONTACT');
+        expect(message).to.include(`"${name}"`).and.include('"workers/"');
+      });
+
+    it('accepts a near name that is no set or has its own rule, and the field under a different name', () => {
+      expect(register('worker/ada', { port: 80 })).not.to.throw();
+      expect(register('worker/notes/ada', { members: ['ada'] })).not.to.throw();
+      expect(register('team/print', { members: ['ada'] })).not.to.throw();
     });
   });
 });

@@ -154,7 +154,7 @@ describe('gSet', () => {
     const { arbiterDefaults } = gSet({ path: 'data.workers' });
     const register = (data: object) => () => arbiterDefaults({ id, data }, registration);
     const { message } = expectThrowsCode(register({ workers: ['w1'] }), 'ERR_BAD_CONTACT');
-    expect(message).to.contain('write "workers", not "data.workers"');
+    expect(message).to.contain('Write "workers", not "data.workers"');
     expect(register({ data: { workers: ['w1'] } })).not.to.throw();
     expect(register({ name: 'other' })).not.to.throw();
   });

@@ -8,6 +8,7 @@ import { contactIdOfBytes } from '../../src/base/id/contact-id.js';
 import { Identity } from '../../src/base/identity/identity.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { withSets } from '../../src/plugin.js';
 import { expectRefusal, expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 
@@ -422,8 +423,28 @@ describe('signed', () => {
       expect(arbiter(moved, withdrawn)).to.equal(moved);
     });
 
-    it('returns one of two that the inner arbiter merges, since a merge has no signature', () => {
-      const sets = signed({ inner: gSet({ path: 'nodes' }) });
+    it('refuses an inner arbiter of sets, since a merge has no signature', () => {
+      const { message } = expectThrowsCode(
+        () => signed({ inner: gSet({ path: 'nodes' }) }),
+        'ERR_BAD_OPTION',
+      );
+      expect(message).to.include('byPrefix');
+    });
+
+    it('refuses a contact that a custom inner arbiter declares a set', () => {
+      const arbiter = withSets(
+        (_: Contact | undefined, b: Contact) => b,
+        ({ data }: Contact) => Array.isArray(data),
+      );
+      const { arbiterDefaults } = signed({ inner: { arbiter } });
+      const context = { now: NOW, known: undefined, identity: owner };
+      expectThrowsCode(() => arbiterDefaults({ id, data: ['ada'] }, context), 'ERR_BAD_CONTACT');
+      expect(arbiterDefaults({ id, data: 1 }, context)).to.have.property('signature');
+    });
+
+    it('returns one of two that the inner arbiter merges without declaring it', () => {
+      const merging = gSet({ path: 'nodes' });
+      const sets = signed({ inner: { ...merging, arbiter: (a, b) => merging.arbiter(a, b) } });
       const set = (names: object, known?: Contact) =>
         sets.arbiterDefaults({ id, data: { nodes: names } } as Contact, { now: NOW, known, identity: owner });
       const [a, b] = [set({ ada: 1 }), set({ grace: 1 })];

@@ -3,7 +3,6 @@
 // withdrawals and replies.
 
 import { expect } from 'chai';
-import { gSet } from '../../arbiters/g-set.js';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
 import type { Arbiter } from '../../src/base/contracts/arbiter.js';
@@ -316,7 +315,6 @@ describe('a signed group', () => {
   const arbiters: Record<string, () => Required<Arbiter>> = {
     vectorClock: () => signed(),
     lastWriteWins: () => signed({ inner: lastWriteWins() }),
-    gSet: () => signed({ inner: gSet({ path: 'nodes' }) }),
     'an arbiter of its own': () =>
       signed({
         inner: {

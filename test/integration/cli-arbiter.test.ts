@@ -29,6 +29,14 @@ describe('disgover', () => {
       expect(JSON.parse(stderr).code).to.equal('ERR_ARBITER_UNLAWFUL');
     });
 
+    it('exits with 1 and asks for a sample if it has never merged two declared sets', async () => {
+      const file = 'test/support/arbiter-of-rare-sets.mjs';
+      const { code, stdout, stderr } = await run('arbiter', 'check', file, '--runs', '20');
+      expect(code).to.equal(1);
+      expect(stdout).to.include('--samples FILE');
+      expect(stderr).to.include('a merge was not tried');
+    });
+
     it('passes a plain merge of sets with --write-once', async () => {
       const args = ['arbiter', 'check', 'test/support/merging-arbiter.mjs', '--runs', '20'];
       const { code, stdout } = await run(...args, '--write-once', 'data');

@@ -1,9 +1,9 @@
 // Two nodes register one name before they know of each other. A third node joins both, and finds the name.
 
-import type { ArbiterFunction, Contact, Disgover } from 'disgover';
+import { type ArbiterFunction, type Contact, type Disgover, idOf } from 'disgover';
 import { gSet } from 'disgover/arbiters/g-set';
 import { vectorClock } from 'disgover/arbiters/vector-clock';
-import { isSameJson } from 'disgover/plugin';
+import { isSameJson, isSetOf } from 'disgover/plugin';
 import { readPasted } from './pasted.js';
 import { type Decision, decideInBucket, decideInCache } from './places.js';
 import { NAME, Scene } from './scene.js';
@@ -21,7 +21,7 @@ export interface Settled {
   readonly result: Contact | undefined;
   /** The index of the contact that equals the result, or -1. */
   readonly winner: number;
-  /** Why other nodes could get another result. */
+  /** Why other nodes could get another result, or why that is not known. */
   readonly warning: string | undefined;
   /** A string says why the nodes could not play the scene. */
   readonly cache: Decision | string;
@@ -45,7 +45,9 @@ export async function settle({ arbiter, source, inputs }: Conflict, onAlive: () 
   const { contacts, result } = await decideAtHolders(new Scene(load), inputs);
   let warning: string | undefined;
   try {
-    warning = brokenLawOf((a, b) => chosen.arbiter(structuredClone(a), structuredClone(b)), contacts);
+    warning =
+      brokenLawOf((a, b) => chosen.arbiter(structuredClone(a), structuredClone(b)), contacts) ??
+      untriedMergeOf(chosen.arbiter, contacts);
   } catch (error) {
     throw new Error(`The arbiter has failed: ${error}`);
   }
@@ -88,6 +90,13 @@ function brokenLawOf(arbiter: ArbiterFunction, contacts: readonly Contact[]): st
   if (contacts.some((contact) => differs(arbiter(result, contact))))
     return 'Nodes may disagree: the result changes when a contact arrives again.';
   return undefined;
+}
+
+/** That the laws hold for other contacts says nothing about the merge of two sets. */
+function untriedMergeOf(arbiter: ArbiterFunction, contacts: readonly Contact[]): string | undefined {
+  const rule = arbiter.forId?.(idOf(NAME)) ?? arbiter;
+  if (!rule.declaresSets || contacts.every((contact) => isSetOf(rule, contact))) return undefined;
+  return 'The merge was not tried: this arbiter declares sets, but these are not two of them. Let both nodes register a set.';
 }
 
 function objectOf(text: string): object {

@@ -6,6 +6,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+import { checkArbiterHooks } from '../../base/arbiter/hooks.js';
 import { DisgoverError, quote, quoteThrown, typeName } from '../../base/errors.js';
 import type { Arbiter, DisgoverOptions, SharedArbiter } from '../../index.js';
 import { reasonOf } from '../../io/files/read-file.js';
@@ -39,7 +40,7 @@ export class ArbiterNotInstalled extends DisgoverError {
 /**
  * Loads an ES module or a CommonJS module. It exports `arbiter` and, if needed, its options, such as
  * `arbiterDefaults`. The default export may be an object with these fields, or the arbiter itself.
- * @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`.
+ * @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`; `ERR_BAD_OPTION` for a misspelled or invalid hook.
  */
 export async function loadArbiter(name: string, folder?: string): Promise<ArbiterModule> {
   const file = await fileOfArbiter(name, folder);
@@ -49,8 +50,12 @@ export async function loadArbiter(name: string, folder?: string): Promise<Arbite
   });
   // A CommonJS module is the default export. One compiled from an ES module has its own `default`.
   const { default: whole } = exported;
-  const found = [exported, whole, Object(whole).default].flatMap((value) => arbiterIn(value) ?? []);
-  if (found[0] !== undefined) return found[0];
+  const found = [exported, whole, Object(whole).default].map(arbiterIn).find(Boolean);
+  if (found !== undefined) {
+    checkArbiterHooks(quote(name), found);
+    const given = PARTS.filter((part) => found[part] !== undefined).map((part) => [part, found[part]]);
+    return Object.fromEntries(given) as ArbiterModule;
+  }
   const names = Object.keys(exported).filter((key) => key !== 'module.exports');
   const instead = names.length === 0 ? 'nothing' : names.map((key) => quote(key)).join(', ');
   throw loadFailed(name, `exports ${instead}: export a function named arbiter`);
@@ -83,9 +88,7 @@ function arbiterIn(exported: unknown): ArbiterModule | undefined {
   // `export const arbiter = vectorClock()` exports both functions in one.
   const parts =
     typeName(module.arbiter) === 'object' ? (Object(module.arbiter) as Partial<ArbiterModule>) : module;
-  if (typeof parts.arbiter !== 'function') return undefined;
-  const given = PARTS.filter((name) => parts[name] !== undefined).map((name) => [name, parts[name]]);
-  return Object.fromEntries(given) as ArbiterModule;
+  return typeof parts.arbiter === 'function' ? (parts as ArbiterModule) : undefined;
 }
 
 async function whyNot(file: string, error: unknown): Promise<string> {

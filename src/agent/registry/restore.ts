@@ -47,9 +47,10 @@ export async function restore(deps: RestoreDeps): Promise<void> {
       // It was moved here from an earlier page.
       if (records.get(id)) return;
       const rule = deps.rows.rules.ruleOf(id);
+      // The arbiter does not see the data, because it may refuse what it accepted when the record was stored.
       const hasNewFields =
         changedRules.get(rule) ??
-        Object.keys(host.versions.next(contact, undefined).contact).some((name) => !(name in contact));
+        Object.keys(host.versions.next({ id }, undefined).contact).some((name) => !(name in contact));
       changedRules.set(rule, hasNewFields);
       await restoreRecord(deps, stored, hasNewFields);
     } catch (error) {

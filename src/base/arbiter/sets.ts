@@ -1,6 +1,7 @@
 // Lets an arbiter say which contacts are sets. Its results cannot show that while one host's set contains all
 // the others, because the merge then equals that host's contact.
 
+import { badValue } from '../option-checks.js';
 import { sharedByCopies } from '../package-copies.js';
 
 export const UNDECLARED_SET_ADVICE =
@@ -8,11 +9,12 @@ export const UNDECLARED_SET_ADVICE =
 
 const tests = sharedByCopies('setTests', new WeakMap<object, (value: never) => boolean | undefined>());
 
-/** `withSets` without its options. */
+/** `withSets` without its options. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function declareSets<Decision extends object>(
   decision: Decision,
   isSet: (value: never) => boolean | undefined,
 ): Decision {
+  if (typeof decision !== 'function') throw badValue('the arbiter', 'the function itself', decision);
   tests.set(decision, isSet);
   return decision;
 }

@@ -3,6 +3,7 @@
 import type { ArbiterFunction, ArbiterWithDefaults } from '../contracts/arbiter.js';
 import type { Contact } from '../contracts/contact.js';
 import { quote } from '../errors.js';
+import { badOption, badValue } from '../option-checks.js';
 import { checkClock, isClock, successor } from './clock.js';
 import { described } from './described.js';
 import { greatest, without } from './greatest.js';
@@ -29,7 +30,8 @@ export type VectorClockOrder = 'before' | 'after' | 'equal' | 'concurrent';
  * If a registration has no clock, `arbiterDefaults` fills in the successor of the known version, or 0.
  * @throws DisgoverError `ERR_BAD_CLOCK` if a clock is neither a counter nor a non-empty map of counters.
  */
-export function vectorClock<Data = unknown>(): ArbiterWithDefaults<Data> {
+export function vectorClock<Data = unknown>(options?: never): ArbiterWithDefaults<Data> {
+  if (options !== undefined) throw badOption('vectorClock takes no options');
   return {
     arbiter: described(
       greatest(withoutInvalidClock, compareUpdates),
@@ -64,6 +66,7 @@ export function advance<Given extends { readonly [field: string]: unknown }>(
   contact: Given,
   node = '',
 ): Given & { readonly vectorClock: VectorClock } {
+  if (typeof node !== 'string') throw badValue('advance: the node', 'its id', node);
   const components = componentsOf(contact.vectorClock);
   const next = successor(components.get(node) ?? 0);
   const isCounter = node === '' && !isMap(contact.vectorClock);

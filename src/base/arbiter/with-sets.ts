@@ -1,6 +1,7 @@
 // How an arbiter declares its sets. It is apart from `sets.ts`, so that a page without sets does not load it.
 
 import { DisgoverError } from '../errors.js';
+import { badValue } from '../option-checks.js';
 import { checkOptionNames } from '../option-names.js';
 import { largeSetRules } from './large-set.js';
 import { declareSets } from './sets.js';
@@ -25,10 +26,12 @@ export function withSets<Decision extends object, Value>(
   isSet: (value: Value) => boolean | undefined,
   options: SetOptions = {},
 ): Decision {
+  if (typeof isSet !== 'function')
+    throw badValue('withSets: the second argument', 'a function that is true for sets', isSet);
   checkOptionNames('withSets', options, ['largeSetAt']);
-  if (options.largeSetAt !== undefined)
-    Object.assign(decision, { largeSet: largeSetRules(checkPaths([options.largeSetAt].flat())) });
-  return declareSets(decision, isSet);
+  const { largeSetAt } = options;
+  const large = largeSetAt !== undefined && { largeSet: largeSetRules(checkPaths([largeSetAt].flat())) };
+  return Object.assign(declareSets(decision, isSet), { declaresSets: true }, large);
 }
 
 function checkPaths(paths: readonly string[]): readonly string[] {

@@ -40,6 +40,10 @@ export type ArbiterFunction<Data = unknown> = {
   largeSet?: LargeSetRules;
   /** Mistakes in the arbiter's options. A node reports them when it starts. */
   warnings?: readonly string[];
+  /** Set by `withSets`, so that `checkArbiter` can insist on merging two sets. */
+  declaresSets?: boolean;
+  /** Set by `compose`: the dotted paths of its fields, so that `checkArbiter` can try the rule of each. */
+  fieldPaths?: readonly string[];
 };
 
 /** What a node needs to know about an arbiter whose merges may be up to `limits.largeSetBytes` long. */

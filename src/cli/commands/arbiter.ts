@@ -30,7 +30,8 @@ contacts of your application; the test contacts resemble them. Without samples,
 the test contacts are guessed from the fields that the arbiter reads.
 
 Exits with 0 if all laws hold. If a law is broken, it exits with 1 and prints the
-smallest contacts that break it, and the consequence for a network.
+smallest contacts that break it, and the consequence for a network. It also exits
+with 1 if the arbiter declares sets, and needs a sample to merge two of them.
 `;
 
 export function define(arbiter: Command, { output, interruption }: Context): void {
@@ -55,7 +56,8 @@ export function define(arbiter: Command, { output, interruption }: Context): voi
       output.result(report, ({ text }) => text.split('\n'));
       if (report.ok) return;
       const laws = [...report.broken, ...report.notes].map(({ law }) => law);
-      throw new NegativeAnswer('ARBITER_UNLAWFUL', `${quote(file)}: ${[...new Set(laws)].join(', ')}`);
+      const why = report.untried.length > 0 ? 'a merge was not tried' : [...new Set(laws)].join(', ');
+      throw new NegativeAnswer('ARBITER_UNLAWFUL', `${quote(file)}: ${why}`);
     });
 }
 

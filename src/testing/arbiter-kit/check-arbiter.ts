@@ -7,13 +7,13 @@ import { badOption, checkInteger } from '../../base/option-checks.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { checkBoolean, checkFields } from '../check.js';
 import type { Fields } from './fields.js';
-import { hostsOfLargeSets } from './large-sets.js';
 import { lawsOfOrder } from './laws.js';
 import { type ArbiterReport, reportOf } from './report.js';
 import { dropsNewKeys } from './reshaping.js';
 import { brokenOf, type Found, type SearchOptions, search } from './search.js';
 import type { Subject } from './subject.js';
 import { subjectsOf } from './subjects.js';
+import { type Searched, untriedOf } from './untried.js';
 import { type DroppedUpdate, droppedUpdateOf } from './updates.js';
 import { isWrittenOnce, setAt, setPathsOf } from './write-once.js';
 
@@ -56,6 +56,8 @@ const MAX_MS = 3_600_000;
  * - *parts*: `arbiterParts` is also true of merged parts.
  * - *slices*: a set that is declared with `largeSetAt` can be sent in slices. All laws are also tried at its full size.
  *
+ * The check also fails if the arbiter declares sets and has never merged two. The report then says which sample it needs.
+ *
  * @throws DisgoverError `ERR_BAD_OPTION` for an invalid arbiter, or samples that could not be registered.
  */
 export function checkArbiter(
@@ -76,7 +78,7 @@ export function checkArbiter(
     throw badOption(
       `writeOnce (--write-once) must be the dotted path of an object in the samples, not of an array, got ${shown(writeOnce)}`,
     );
-  const searched: { found: Found; label: string }[] = [];
+  const searched: Searched[] = [];
   let suggested: string | undefined;
   let dropped: DroppedUpdate | undefined;
   for (const [i, subject] of subjects.entries()) {
@@ -89,27 +91,21 @@ export function checkArbiter(
       isLate: () => runtime.now() >= until,
     };
     const found = search(subject, settings);
-    searched.push({ found, label: subject.label });
+    searched.push({ found, subject });
     suggested = suggestWriteOnce(subject, found, settings);
     if (brokenOf(found).length > 0) break;
     dropped ??= droppedUpdateOf(subject, found, settings.isLate);
   }
-  const { found, label } = searched.reduce((a, b) => (severityOf(b.found) > severityOf(a.found) ? b : a));
+  const { found, subject } = searched.reduce((a, b) => (severityOf(b.found) > severityOf(a.found) ? b : a));
   const checks = searched.reduce((sum, one) => sum + one.found.checks, 0);
+  // A broken law ends the searches early.
+  const untried = brokenOf(found).length > 0 ? [] : untriedOf(searched);
   return reportOf(
-    { ...found, checks, dropped, untriedPaths: untriedPathsOf(subjects) },
+    { ...found, checks, dropped, untried },
     seed,
     strict,
     suggested,
-    subjects.length > 1 ? label : undefined,
-  );
-}
-
-/** The paths of `largeSetAt` at which no sample has an element. */
-function untriedPathsOf(subjects: readonly Subject[]): string[] {
-  const paths = new Set(subjects.flatMap(({ arbiter }) => arbiter.largeSet?.custom?.paths ?? []));
-  return [...paths].filter((path) =>
-    subjects.every(({ samples }) => hostsOfLargeSets(samples, path).length === 0),
+    subjects.length > 1 ? subject.label : undefined,
   );
 }
 

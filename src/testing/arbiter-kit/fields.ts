@@ -12,3 +12,7 @@ export function withValue(fields: Fields, [key = '', ...rest]: readonly string[]
   const inner = fields[key];
   return { ...fields, [key]: withValue(isObject(inner) ? inner : {}, rest, value) };
 }
+
+export function valueAt(fields: Fields, path: readonly string[]): unknown {
+  return path.reduce<unknown>((outer, key) => (isObject(outer) ? outer[key] : undefined), fields);
+}

@@ -6,7 +6,7 @@ import { Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { jsonBytesOf } from '../../base/wire/json.js';
 import type { SeededRandom } from '../seeded-random.js';
-import { type Fields, isObject, withValue } from './fields.js';
+import { type Fields, isObject, valueAt, withValue } from './fields.js';
 import { type Law, orRefusal } from './laws.js';
 import { variantOf } from './sizes.js';
 import { decideBy, type Text, textOfContact } from './trial.js';
@@ -18,7 +18,7 @@ const HOSTS = 24;
 /** For each size of set, the contacts of the hosts that add to it. Empty if no sample has an element at the path. */
 export function hostsOfLargeSets(samples: readonly Fields[], path: string): Fields[][] {
   const steps = path.split('.');
-  const setOf = (sample: Fields) => steps.reduce<unknown>((outer, key) => Object(outer)[key], sample);
+  const setOf = (sample: Fields) => valueAt(sample, steps);
   const sample = samples.find(
     (one) => typeof setOf(one) === 'object' && Object.keys(setOf(one) ?? {}).length > 0,
   );

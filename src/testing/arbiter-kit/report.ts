@@ -10,7 +10,7 @@ import type { Text } from './trial.js';
 import type { DroppedUpdate } from './updates.js';
 
 export interface ArbiterReport {
-  /** Whether all laws hold. Notes count only with `strict`. */
+  /** Whether all laws hold, and nothing is `untried`. Notes count only with `strict`. */
   readonly ok: boolean;
   /** The seed that reproduces this report. */
   readonly seed: number;
@@ -21,6 +21,8 @@ export interface ArbiterReport {
   readonly broken: readonly Counterexample[];
   /** Violations that need equal or missing clocks, or differences outside the set of `writeOnce`; merges that drop fields. */
   readonly notes: readonly Counterexample[];
+  /** Each merge that no sample has reached, with what to give for it. */
+  readonly untried: readonly string[];
   /** The whole report as readable text. */
   readonly text: string;
 }
@@ -50,37 +52,41 @@ const NAMES = ['a', 'b', 'c'] as const;
 
 /** `suggested` is a path with which the option `writeOnce` would make the arbiter pass. `label` names the id. */
 export function reportOf(
-  found: Found & { readonly dropped?: DroppedUpdate | undefined; readonly untriedPaths: readonly string[] },
+  found: Found & { readonly dropped?: DroppedUpdate | undefined; readonly untried: readonly string[] },
   seed: number,
   isStrict: boolean,
   suggested?: string,
   label?: string,
 ): ArbiterReport {
-  const { findings, clocks, checks, guessed, writeOnce } = found;
+  const { findings, clocks, checks, guessed, writeOnce, untried } = found;
   const broken = brokenOf(found);
   const notes = findings.filter(({ among }) => among !== 'any');
-  const isOk = broken.length === 0 && (notes.length === 0 || !isStrict);
-  const fault = broken.length === 0 ? 'has notes, which count in a strict check' : 'breaks a law';
-  const verdict = `The arbiter ${isOk ? 'keeps all laws' : fault}`;
+  const [fault] = [
+    broken.length > 0 && 'breaks a law',
+    untried.length > 0 && 'could not be checked',
+    isStrict && notes.length > 0 && 'has notes, which count in a strict check',
+  ].filter(Boolean);
+  const verdict = `The arbiter ${fault ?? 'keeps all laws'}`;
   const left =
     findings.length === 0 ? '' : ` All contacts below have ${label ?? 'the same id'}, which is left out.`;
   return {
-    ok: isOk,
+    ok: fault === undefined,
     seed,
     checks,
     clocks,
     broken: broken.map((finding) => counterexampleOf(finding, clocks)),
     notes: notes.map((finding) => counterexampleOf(finding, clocks)),
+    untried,
     text: [
       `${verdict} (${checks} checks, seed ${seed}).${left}`,
       ...blocksOf(broken, clocks),
+      ...untried,
       ...notes.map((note) => blockOf(note, clocks)),
       ...(suggested === undefined ? [] : [suggestionText(suggested)]),
       ...(writeOnce === undefined
         ? []
         : [`Assumed: a key of the set ${writeOnce} never gets two different values.`]),
       ...(found.hasUndeclaredSet ? [`Advice: ${UNDECLARED_SET_ADVICE}.`] : []),
-      ...found.untriedPaths.map(untriedText),
       ...(found.dropped ? [droppedText(found.dropped, label !== undefined)] : []),
       ...(guessed ? [guessText(guessed)] : []),
     ].join('\n\n'),
@@ -95,10 +101,6 @@ function droppedText({ label, first, update }: DroppedUpdate, hasSeveralIds: boo
     '  the arbiter keeps the first',
     'Break ties with the arbiter of vectorClock(), and use its arbiterDefaults too. byRank of disgover/arbiters/vector-clock returns both.',
   ].join('\n');
-}
-
-function untriedText(path: string): string {
-  return `Advice: no sample has an element in ${path}, so no large set was tried there. Give such a sample, or correct the path in largeSetAt.`;
 }
 
 function suggestionText(path: string): string {

@@ -43,6 +43,8 @@ export interface Found {
   readonly writeOnce: string | undefined;
   /** Whether the arbiter has merged contacts that it does not declare as sets. */
   readonly hasUndeclaredSet: boolean;
+  /** Whether a law of order was tried on two different sets that the arbiter declares. */
+  readonly hasMergedSets: boolean;
 }
 
 /** Returns the findings that are not notes. */
@@ -58,6 +60,9 @@ interface ContactSet {
 
 /** The number of generated contacts that are used to detect clocks. */
 const TRIED_FOR_CLOCKS = 12;
+
+/** The number of further contact sets among which two declared sets are looked for. */
+const TRIED_FOR_SETS = 100;
 
 /** A time in milliseconds takes 200 sets, so the default runs have room for three. */
 const SPREAD_SETS_PER_RUN = 3;
@@ -89,6 +94,7 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
   };
   const keepsData = keepsSampleData(subject, writeOnce);
   let hasReshaped = false;
+  let hasMergedSets = false;
 
   function withClocks(contacts: readonly Fields[], among: Among): readonly Fields[] {
     if (among === 'no clock') return contacts;
@@ -116,6 +122,18 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
 
   const setsOf = (among: Among) =>
     isLate() ? [] : registered(Array.from({ length: runs }, () => setOf(among)));
+
+  /** Few runs, or a strict test for sets, may yield no two sets by chance. Then this adds some. */
+  function withDeclaredSets(sets: readonly ContactSet[]): readonly ContactSet[] {
+    const areSets = ({ contacts }: ContactSet) =>
+      isMeant.any(contacts) && subject.areDifferentSets(contacts, clocks);
+    if (!subject.declaresSets || sets.some(areSets)) return sets;
+    const samples = subject.samples.filter((sample) => subject.isSetSample(sample));
+    if (samples.length === 0 || isLate()) return sets;
+    const ofSets = new Variation(random, samples, samples);
+    const more = Array.from({ length: TRIED_FOR_SETS }, () => withClocks(ofSets.contacts(3), 'any'));
+    return [...sets, ...registered(more).filter(areSets)];
+  }
 
   /** Looks for tolerances, which show only when three contacts meet, and for limits on collections. */
   function lookAtSizes(): void {
@@ -160,6 +178,8 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
     const evidenceOf = (contacts: readonly Text[] | undefined) => {
       if (contacts === undefined || (lawsOfOrder.includes(law) && !isMeant[among](contacts)))
         return undefined;
+      hasMergedSets ||=
+        subject.declaresSets && lawsOfOrder.includes(law) && subject.areDifferentSets(contacts, clocks);
       const steps = broken(law, arbiter, contacts);
       if (steps === undefined) return undefined;
       const isReshaped =
@@ -192,10 +212,18 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
     const hasUndeclaredSet =
       brokenOf({ findings }).length === 0 &&
       versions.some(({ contacts }) => !isLate() && subject.mergesIntoUndeclaredSet(contacts));
-    return { findings, clocks, checks, writeOnce, hasUndeclaredSet, ...(guessed && { guessed }) };
+    return {
+      findings,
+      clocks,
+      checks,
+      writeOnce,
+      hasUndeclaredSet,
+      hasMergedSets,
+      ...(guessed && { guessed }),
+    };
   };
 
-  const versions = setsOf('any');
+  const versions = withDeclaredSets(setsOf('any'));
   for (const law of lawsOfResults) look(law, 'any', versions);
   if (subject.isPart !== undefined) look(lawOfParts(subject.isPart), 'any', versions);
   // The laws of order mean nothing for an arbiter that is not deterministic.

@@ -20,6 +20,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { copyOfJson } from '../../base/wire/json.js';
 import type { Fields } from './fields.js';
 import { withFieldsRead } from './guess-fields.js';
+import { guessedSets } from './guess-sets.js';
 import { orRefusal } from './laws.js';
 import { decideBy, NOW, type Text, textOfContact } from './trial.js';
 
@@ -47,6 +48,8 @@ export class Subject {
   /** Whether no samples were given, and contacts had to be guessed. */
   readonly hasGuessedSamples: boolean;
   readonly isPart: ArbiterParts | undefined;
+  /** Whether `withSets` or `arbiterParts` says that some contacts are sets. */
+  readonly declaresSets: boolean;
   readonly #arbiterDefaults: Arbiter['arbiterDefaults'] | undefined;
   readonly id: ContactId;
   /** How a report refers to the id. */
@@ -93,8 +96,11 @@ export class Subject {
     const completed = this.#samplesWithMissingFields(withAddresses);
     this.hasGuessedSamples = samples === undefined;
     this.givenSamples = this.hasGuessedSamples ? [] : ownSamples;
-    this.samples =
-      this.hasGuessedSamples && completed.length > 0 ? completed : [...withAddresses, ...completed];
+    const all = this.hasGuessedSamples && completed.length > 0 ? completed : [...withAddresses, ...completed];
+    // The `arbiterParts` of `byPrefix` serves all its rules, also those without sets.
+    this.declaresSets = this.arbiter.declaresSets || (this.isPart !== undefined && !options.arbiter.forId);
+    const sets = this.declaresSets ? guessedSets(this.arbiter, all, (one) => this.isSetSample(one)) : [];
+    this.samples = [...all, ...sets];
   }
 
   /** Returns two samples with the missing fields that the arbiter reads; none if nothing is missing. */
@@ -146,6 +152,19 @@ export class Subject {
       // The law `parts` reports this.
       return false;
     }
+  }
+
+  isSetSample(sample: Fields): boolean {
+    return this.registerAll([sample])?.some((contact) => this.isSet(contact)) ?? false;
+  }
+
+  /** Whether the first two contacts are sets that differ in more than their hosts and clocks. */
+  areDifferentSets([a, b]: readonly Text[], clocks: readonly string[]): boolean {
+    if (a === undefined || b === undefined || !this.isSet(a) || !this.isSet(b)) return false;
+    const ignored = Object.fromEntries(['transport', ...clocks].map((name) => [name, null]));
+    return (
+      canonicalText({ ...JSON.parse(a), ...ignored }) !== canonicalText({ ...JSON.parse(b), ...ignored })
+    );
   }
 
   #checkSample(fields: Fields, sampleName: string): Fields {

@@ -1,6 +1,7 @@
 // An arbiter may decide by the id or the name. So each id of the samples gets its own search, and so does each
 // rule of `byPrefix` that has no sample.
 
+import { checkArbiterHooks } from '../../base/arbiter/hooks.js';
 import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { ArbiterFunction, SharedArbiter } from '../../base/contracts/arbiter.js';
 import type { ContactArgument } from '../../base/contracts/contact.js';
@@ -22,10 +23,9 @@ export function subjectsOf(
   contacts: readonly ContactArgument<unknown, string>[] | undefined,
 ): Subject[] {
   const options = typeof given === 'function' ? { arbiter: given } : Object(given);
-  const { arbiter, arbiterDefaults, arbiterParts } = options as SharedArbiter;
+  const { arbiter } = options as SharedArbiter;
   checkFunction('arbiter', arbiter);
-  if (arbiterDefaults !== undefined) checkFunction('arbiterDefaults', arbiterDefaults);
-  if (arbiterParts !== undefined) checkFunction('arbiterParts', arbiterParts);
+  checkArbiterHooks('checkArbiter', options);
   const ruleOf = (id: ContactId) => arbiterFor(arbiter, id);
 
   const samples =

@@ -41,6 +41,12 @@ describe('loadArbiter', () => {
     expect(await load('alone.cjs', 'module.exports = (a, b) => b')).to.have.all.keys('arbiter');
   });
 
+  it('refuses a misspelled hook', async () => {
+    const text = 'export const arbiter = (a, b) => b; export const arbiterPart = () => true';
+    const { message } = await expectCode(load('hook.mjs', text), 'ERR_BAD_OPTION');
+    expect(message).to.include('did you mean "arbiterParts"');
+  });
+
   const faults: [file: string, text: string | Uint8Array, message: RegExp][] = [
     ['other.mjs', 'export const arbitr = 1', /exports "arbitr": export a function named arbiter$/],
     ['empty.mjs', '', /exports nothing: export a function named arbiter$/],

@@ -227,6 +227,11 @@ describe('the explorer', () => {
         expect(data).to.eql({ workers: ['ada', 'grace'] });
     });
 
+  it('says that it has not tried the merge if the contacts are not two sets', async () => {
+    await paste(sample('merging-arbiter'), { workers: ['ada'] }, { port: 80 });
+    await page.getByRole('alert').getByText('The merge was not tried').waitFor();
+  });
+
   for (const [title, source, expected] of [
     ['a set with leases', sample('shared-set'), '"workers":["a","b"]'],
     ['signed()', sample('signed-node'), '"signature"'],

@@ -70,6 +70,27 @@ describe('a lease', () => {
   );
 });
 
+describe('a stored registration whose data the same arbiter would refuse today', () => {
+  let isStrict = false;
+  const arbiterDefaults = (contact: Contact) => {
+    if (isStrict && contact.data === 'bad') throw new Error('bad data');
+    return contact;
+  };
+
+  it(
+    'is restored',
+    story(
+      async ({ a }) => {
+        await put(a, 'old', { data: 'bad' });
+        isStrict = true;
+        await restart(a);
+        expect(a.cluster.get({ name: 'old' })?.data).to.equal('bad');
+      },
+      { node: () => ({ arbiter: (_incumbent, candidate) => candidate, arbiterDefaults }) },
+    ),
+  );
+});
+
 describe('a stored registration that a new arbiter refuses', () => {
   let isStrict = false;
   const arbiterDefaults = (contact: Contact) => {

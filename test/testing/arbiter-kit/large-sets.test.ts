@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
-import type { ArbiterFunction } from '../../../src/plugin.js';
+import { type ArbiterFunction, type Contact, withSets } from '../../../src/plugin.js';
 import { checkArbiter } from '../../../src/testing/index.js';
-import { asLargePool, mergeWorkers, namesIn, partOf } from '../../support/worker-pools.js';
+import { asLargePool, isPool, mergeWorkers, namesIn, partOf } from '../../support/worker-pools.js';
 
 const options = { samples: [partOf(0, 1)], runs: 10, timeMs: 600_000, writeOnce: 'data.workers' };
 const check = (arbiter: ArbiterFunction) => checkArbiter(asLargePool(arbiter), options);
@@ -46,9 +46,12 @@ describe('checkArbiter with largeSetAt', () => {
     ]);
   });
 
-  it('says so if no sample has the path', () => {
-    const arbiter = asLargePool(gSet({ path: 'members' }).arbiter);
-    const { text } = checkArbiter(arbiter, { samples: [{ data: { members: [1] } }], runs: 1 });
-    expect(text).to.include('no sample has an element in data.workers');
+  it('fails if no sample has one of the paths', () => {
+    const arbiter = withSets((a: Contact | undefined, b: Contact) => mergeWorkers(a, b), isPool, {
+      largeSetAt: ['data.workers', 'data.retired'],
+    });
+    const { ok, untried } = checkArbiter(arbiter, { ...options, runs: 1 });
+    expect([ok, untried.length]).to.deep.equal([false, 1]);
+    expect(untried[0]).to.include('No sample has an element in data.retired');
   });
 });

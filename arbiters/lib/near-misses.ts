@@ -1,0 +1,32 @@
+// Finds what a path or a prefix was meant to match, if it matches nothing.
+
+import { type Contact, nearest, typeName } from '../../src/plugin.js';
+import { type Path, read } from './field-path.js';
+
+/** Whether two names differ only by their case or a typo. A name that merely begins with the other is a different one. */
+export function isMisspelling(one: string, other: string): boolean {
+  return one !== other && nearest(one, [other]) !== undefined && nearest(other, [one]) !== undefined;
+}
+
+/** Whether the name begins with a misspelling of the prefix, which may be a letter shorter or longer. */
+export function almostBeginsWith(name: string, prefix: string): boolean {
+  return [-1, 0, 1].some((extra) => isMisspelling(name.slice(0, prefix.length + extra), prefix));
+}
+
+/** The paths at which the contact has a value, and which differ from `path` by a leading `data` or by a typo in one key. */
+export function nearPaths(contact: Contact, path: Path): Path[] {
+  const shifted = path[0] === 'data' && path.length > 1 ? [path.slice(1)] : [];
+  const misspelled = path.flatMap((key, i) => {
+    const outer = read(contact, path.slice(0, i));
+    if (typeName(outer) !== 'object') return [];
+    return Object.entries(outer as object)
+      .filter(([other, value]) => isMisspelling(other, key) && !isOneOf(key, other, value))
+      .map(([other]) => path.with(i, other));
+  });
+  return [['data', ...path], ...shifted, ...misspelled].filter((near) => read(contact, near) !== undefined);
+}
+
+/** Beside sets of `workers`, an ordinary contact may well describe one `worker`. */
+function isOneOf(plural: string, key: string, value: unknown): boolean {
+  return plural === `${key}s` && !Array.isArray(value);
+}
