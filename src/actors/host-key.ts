@@ -13,7 +13,7 @@ import { HOST_KEY } from '../base/local-view.js';
 import type { Disgover } from '../node/disgover.js';
 
 const KEY_BYTES = 12;
-/** Ends the key of a host that knows the header `disgover-name`. Earlier releases take it as a part of the key. */
+/** Ends each key. Hosts of 0.9.0 send the header `disgover-name` only to a host whose key has it. */
 const CHECKS_NAMES = '.n';
 
 export function newHostKey({ runtime, contact, id }: Pick<Disgover, 'runtime' | 'contact' | 'id'>): string {
@@ -21,18 +21,14 @@ export function newHostKey({ runtime, contact, id }: Pick<Disgover, 'runtime' | 
   return parts.map((bytes) => Buffer.from(bytes).toString('base64url')).join('.') + CHECKS_NAMES;
 }
 
-/** `undefined` unless the contact is of a client-only host, of a later release than 0.8.0. */
+/** `undefined` unless the contact is of a client-only host. */
 export function clientOnlyNodeOf(contact: Contact): ContactId | undefined {
   const [, node, last] = hostKeyOf(contact)?.split('.') ?? [];
   const id = node && last ? checkContactId(Buffer.from(node, 'base64url')) : undefined;
   return id instanceof Refusal ? undefined : id;
 }
 
-export function checksNames(host: Contact): boolean {
-  return hostKeyOf(host)?.endsWith(CHECKS_NAMES) === true;
-}
-
-/** `undefined` for a host of release 0.5.0. */
+/** `undefined` if a program other than a host of actors has claimed the name. */
 export function hostKeyOf(contact: Contact): string | undefined {
   const key = contact[HOST_KEY];
   return typeof key === 'string' ? key : undefined;

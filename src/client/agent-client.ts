@@ -320,13 +320,8 @@ export class AgentClient {
 
   #service<Data>(name: string, { health, prefer, ...call }: ServiceOptions): Promise<Service<Data>> {
     const path = `services/${encodeURIComponent(name)}`;
-    const ask = (query: Query) =>
-      this.#connection.json<Service<Data>>(path, { ...call, query, field: 'instances' });
-    return ask({ health, prefer: prefer && (prefer.join() || ',') }).catch((error) => {
-      // An agent of an earlier release knows no zones.
-      if (prefer === undefined || error?.code !== 'ERR_UNKNOWN_QUERY') throw error;
-      return ask({ health });
-    });
+    const query = { health, prefer: prefer && (prefer.join() || ',') };
+    return this.#connection.json<Service<Data>>(path, { ...call, query, field: 'instances' });
   }
 
   async members(call: CallOptions = {}): Promise<Members> {
@@ -423,8 +418,6 @@ export class AgentClient {
     const isName = typeof id === 'string' && !isWholeId(id);
     return this.#connection.json(`control/${what}/${isName ? nameSegment(id) : segment(id)}`, {
       ...call,
-      // An earlier release would take the name `web3` for an id. It refuses this parameter.
-      query: { known: isName || undefined },
       method: 'POST',
       field: 'node',
     });

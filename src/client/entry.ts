@@ -7,7 +7,7 @@ import type { ClusterChange } from '../cluster/list/changes.js';
 export type { EntryHealth };
 
 export interface Entry<Data = unknown> extends Contact<Data> {
-  /** The name that the id was made from. Agents of earlier releases leave it out. */
+  /** The name that the id was made from. */
   readonly name?: string;
   /** Present if the call asks for `health`, and the entry warns, fails or is in maintenance. */
   readonly health?: EntryHealth;
@@ -18,7 +18,7 @@ export interface Entry<Data = unknown> extends Contact<Data> {
 export interface HealthFilter {
   /**
    * `any`: also entries that fail their check or are in maintenance. `failing`: only these. By default they
-   * are left out. An agent of an earlier release refuses the option with `ERR_UNKNOWN_QUERY`.
+   * are left out.
    */
   readonly health?: 'any' | 'failing' | undefined;
 }

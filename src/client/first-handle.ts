@@ -39,7 +39,7 @@ export async function firstHandle(
     return { id, headers: headersOf(handle) };
   } catch (error) {
     if (isTransient(error)) throw error;
-    // An agent of an earlier release lacks the route. Any other mistake also fails the put, with the better message.
+    // The same mistake also fails the put, with the better message.
     return undefined;
   }
 }

@@ -80,15 +80,9 @@ export interface Report {
 export interface PutOptions extends CallOptions {
   /** While the check fails, lists and finds leave the contact out. */
   readonly check?: Check | undefined;
-  /**
-   * Several checks, which follow `check`. The worst one decides. An agent of an earlier release
-   * answers `ERR_UNKNOWN_FIELD`.
-   */
+  /** Several checks, which follow `check`. The worst one decides. */
   readonly checks?: readonly Check[] | undefined;
-  /**
-   * The contact is listed only while no other agent has a healthy one of its id. With an agent of an earlier
-   * release, the call rejects with `ERR_VERSION_MISMATCH`.
-   */
+  /** The contact is listed only while no other agent has a healthy one of its id. */
   readonly standby?: boolean | undefined;
   /** Gets a probable mistake in the contact, such as an address outside `data`. By default the process warns once. */
   readonly onWarning?: ((warning: DisgoverError) => void) | undefined;
@@ -96,7 +90,7 @@ export interface PutOptions extends CallOptions {
 
 export interface Registered {
   readonly contact: Entry;
-  /** Headers that limit a later request to this registration. Agents of earlier releases give no handle. */
+  /** Headers that limit a later request to this registration. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -117,8 +111,6 @@ export async function put(
   let first: FirstHandle | undefined;
   try {
     if (given === 'first') first = await firstHandle(connection, input, call);
-    // An older agent would take `standby` for a field and move the name. It also lacks this route.
-    if (body.standby && first === undefined) await connection.json('live', call);
     const headers = given === 'first' ? (first?.headers ?? {}) : given;
     const request = { ...call, method: 'POST', headers, body, field: 'id' } as const;
     const answer = await connection.exchange<Entry>('contacts', request);

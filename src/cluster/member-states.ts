@@ -22,7 +22,7 @@ export interface SummedUp<Item> {
   readonly rest: string | undefined;
 }
 
-/** `now`: milliseconds since the Unix epoch. An agent of an earlier release sends no `endedAt`. */
+/** `now`: milliseconds since the Unix epoch. */
 export function summedUp<Item extends Stated>(members: readonly Item[], now: number): SummedUp<Item> {
   const timeOf = ({ endedAt = now }: Stated) => endedAt;
   const ended = members.filter(hasEnded).sort((a, b) => timeOf(b) - timeOf(a));

@@ -93,8 +93,6 @@ export class Verdicts {
     if (this.#isDone(verdict)) return;
     await this.#log.propose(verdict);
     if (await this.#log.until(() => this.#isDone(verdict))) return;
-    // A leader of an earlier release admits the node without recording the approval.
-    if (verdict.type === 'approve' && memberOf(this.#log.decided, verdict.node) !== undefined) return;
     await this.#log.withdraw(verdict);
     throw new DisgoverError('CONTROL_UNAVAILABLE', 'there is no leader to decide it');
   }

@@ -53,14 +53,6 @@ describe('with prefer', () => {
     }),
   );
 
-  it('a client gets all instances from an agent that knows no zones', async () => {
-    const fetch = async ({ search }: URL) =>
-      search
-        ? Response.json({ code: 'ERR_UNKNOWN_QUERY' }, { status: 400 })
-        : Response.json({ instances: [] });
-    expect(await new AgentClient({ fetch }).service('web', { prefer })).to.deep.equal({ instances: [] });
-  });
-
   for (const source of ['a cluster', 'an agent'])
     it(
       `the resolver of ${source} calls its zone, and its region when those calls fail`,

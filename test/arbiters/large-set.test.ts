@@ -41,7 +41,7 @@ describe('a gSet without bounds', () => {
       expect(abridged).to.deep.equal(mergeAll(bounded, parts));
     }));
 
-  it('has the description that earlier releases expect', () => {
+  it('is described by its abridged bounds', () => {
     expect(descriptionOf(large.arbiter)).to.equal(
       'g-set {"maxBytes":2048,"maxEntries":256,"path":"workers"}',
     );

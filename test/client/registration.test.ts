@@ -128,32 +128,4 @@ describe('a registration of AgentClient', () => {
     await allFind('standby');
     await standby.release();
   });
-
-  context('at an agent of an earlier release', () => {
-    // This process has never had a handle for it.
-    const name = 'legacy';
-    let sent: string[];
-    let client: AgentClient;
-
-    beforeEach(() => {
-      sent = [];
-      client = firstThrough(async (url, init) => {
-        sent.push([init.method, url.search, ...Object.keys(init.headers)].filter(Boolean).join(' '));
-        const response = await fetch(url.href.replace(/(?:live|handle)$/, 'unknown'), init);
-        return new Response(response.body, { status: response.status });
-      });
-    });
-
-    it('sends no new header and no new parameter', async () => {
-      const registration = await client.register({ name }, often);
-      await until(() => sent.length > 2);
-      await registration.release();
-      expect([...new Set(sent)]).to.deep.equal(['GET', 'POST content-type', 'POST', 'DELETE']);
-    });
-
-    it('does not register a standby, which would move the name', async () => {
-      await expectCode(client.register({ name }, { standby: true }), 'ERR_VERSION_MISMATCH');
-      expect(sent).to.deep.equal(['GET', 'GET']);
-    });
-  });
 });

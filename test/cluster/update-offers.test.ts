@@ -1,17 +1,13 @@
 import { expect } from 'chai';
 import type { ExtensionHost } from '../../src/base/contracts/extension.js';
-import { TAKES_OFFERS, UpdateOffers } from '../../src/cluster/gossip/update-offers.js';
+import { UpdateOffers } from '../../src/cluster/gossip/update-offers.js';
 import { fingerprintOf, type MemberUpdate } from '../../src/cluster/members/member-update.js';
 import { type Item, MessageBuilder, readItems } from '../../src/cluster/wire/codec.js';
 import { idOf } from '../support/ids.js';
-import { memberContact, updateOn } from '../support/members.js';
+import { updateOn } from '../support/members.js';
 
 const news = updateOn('newcomer', 'alive', 1);
-const known = [
-  news,
-  updateOn('old', 'alive', 1),
-  updateOn('peer', 'alive', 1, { contact: memberContact('peer', TAKES_OFFERS) }),
-];
+const known = [news, updateOn('peer', 'alive', 1)];
 
 /** `answer`: of the peer. */
 function member(living = 100, answer: (question: Item) => readonly Item[] = () => []) {
@@ -32,23 +28,18 @@ function member(living = 100, answer: (question: Item) => readonly Item[] = () =
     },
     hear: (_peer, bytes) => void heard.push(...readItems(bytes)),
   });
-  const sends = (update: MemberUpdate, to: string) =>
-    [1, 2, 3].map(() => offers.itemFor(update, idOf(to)).type);
+  const sends = (update: MemberUpdate) => [1, 2, 3].map(() => offers.itemFor(update).type);
   return { offers, asked, heard, sends };
 }
 
 describe('offers of updates', () => {
   it('replace an update after two sends in a large cluster', () => {
-    expect(member().sends(news, 'peer')).to.eql(['update', 'update', 'offer']);
+    expect(member().sends(news)).to.eql(['update', 'update', 'offer']);
   });
 
-  it('are not made in a small cluster, to an earlier release, or of a suspicion', () => {
+  it('are not made in a small cluster or of a suspicion', () => {
     const suspicion = updateOn('newcomer', 'suspect', 1);
-    for (const sent of [
-      member(10).sends(news, 'peer'),
-      member().sends(news, 'old'),
-      member().sends(suspicion, 'peer'),
-    ])
+    for (const sent of [member(10).sends(news), member().sends(suspicion)])
       expect(sent).to.eql(['update', 'update', 'update']);
   });
 

@@ -13,7 +13,7 @@ describe('the store that a log was copied from', () => {
       await world.stop('a');
       const copy = new ControlStore(world.runtime);
       const [from, to] = [world.store, copy].map((store) => store.connect('a', world.runtime));
-      await copyLog(from as ControlBackend, to as ControlBackend, world);
+      await copyLog(from as ControlBackend, to as ControlBackend, { runtime: world.runtime });
       await world.lead('a', ['b'], {}, { on: copy });
       await world.expectOne('abc');
       await world.stop('a');

@@ -4,9 +4,8 @@
 // has to agree with the receiver's own choice. It needs no key, since a client that forges it can only be refused.
 
 import type { IncomingMessage } from 'node:http';
-import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, quote } from '../../base/errors.js';
-import { checksNames, isSameKey } from '../host-key.js';
+import { isSameKey } from '../host-key.js';
 import { ACTOR, FORWARDED, NAME } from './headers.js';
 
 export interface CalledActor {
@@ -20,9 +19,8 @@ export function actorHeader(key: string, { name, isFromDeactivate }: CalledActor
   return `${key} ${encodeURIComponent(name)}${isFromDeactivate ? ` ${FROM_DEACTIVATE}` : ''}`;
 }
 
-/** An earlier release would show the header to its actor, which might pass it on to another one. */
-export function addChosenName(headers: string[], owner: Contact, fullName: string): void {
-  if (checksNames(owner)) headers.push(NAME, encodeURI(fullName));
+export function addChosenName(headers: string[], fullName: string): void {
+  headers.push(NAME, encodeURI(fullName));
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION` if another host has forwarded the request for another actor. */

@@ -87,7 +87,10 @@ function failureOf(stream: Readable, signal: AbortSignal | undefined): AbortSign
 function keyOf(owner: Contact, name: string): string {
   const key = hostKeyOf(owner);
   if (key !== undefined) return key;
-  throw new DisgoverError('UNSUPPORTED', `fetch needs release 0.6.0 at the host of the actor ${quote(name)}`);
+  throw new DisgoverError(
+    'UNSUPPORTED',
+    `the owner of ${quote(name)} is no host of actors: another program has claimed the name, so change its name or the option prefix`,
+  );
 }
 
 function messageOf(

@@ -2,7 +2,6 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Contact } from '../../base/contracts/contact.js';
 import { microtask } from '../../base/microtask.js';
 import { AbortScope } from '../../base/runtime/abort.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
@@ -58,12 +57,12 @@ export class Forwarding implements Errand<Accepted> {
     return { ended: this.#options.serve() };
   }
 
-  messageTo(owner: Contact): Message {
+  messageTo(): Message {
     const incoming = this.#incoming;
     const { request, head, connection } = incoming;
     const method = request.method as string;
     const headers = requestHeaders(head, connection, this.#options.trustProxy);
-    addChosenName(headers, owner, this.#options.prefix + this.name);
+    addChosenName(headers, this.#options.prefix + this.name);
     const isUpgrade = incoming instanceof IncomingUpgrade;
     if (isUpgrade) headers.push('connection', 'upgrade', 'upgrade', head.get('upgrade') ?? '');
     if (incoming.hasOpenExpectation) headers.push('expect', head.get('expect') ?? '');

@@ -7,8 +7,6 @@ import type { Socket } from 'node:net';
 
 /** On a request: another host has sent it, with a `Purpose`. */
 export const FORWARDED = 'disgover-forwarded';
-/** On a request of a host of release 0.5.0: its body follows when the receiver has accepted it with the status 102. */
-export const EXPECT = 'disgover-expect';
 /** On a request of `fetch`: the receiver's key, the name of the actor, and whether the caller is a `deactivate`. */
 export const ACTOR = 'disgover-actor';
 /** On a client's request: the prefix and name of the actor that the forwarding host has chosen. */
@@ -19,13 +17,13 @@ export const MISDIRECTED = 'disgover-misdirected';
 export const UNKNOWN_KEY = 'key';
 /** On the response to a probe, or to the request for one: `yes` or `no`. */
 export const REACHED = 'disgover-reached';
-/** Beside a `no`: the prober has found an address for the name in the URL. Release 0.8.0 never sends it. */
+/** Beside a `no`: the prober has found an address for the name in the URL. */
 export const RESOLVED = 'disgover-resolved';
 
 /** `call`: only for an actor that the receiver has. `activate`: the receiver should also start it. `own`: a `call` to itself. */
 export type Purpose = 'call' | 'activate' | 'own';
 
-const OWN: ReadonlySet<string> = new Set([FORWARDED, EXPECT, ACTOR, NAME]);
+const OWN: ReadonlySet<string> = new Set([FORWARDED, ACTOR, NAME]);
 const CODINGS = 'transfer-encoding';
 /** It is sent last, since Node.js garbles a `content-disposition` that follows it. */
 const LENGTH = 'content-length';

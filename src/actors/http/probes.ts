@@ -5,8 +5,8 @@
 //   .host/undialled      tells a host that its URL works, but its node cannot be reached
 //
 // A probe counts only if the asking process itself answers it, since a sidecar or a wrong process accepts connections
-// too. All three look like a `fetch` of a reserved name. So they need the receiver's key, never reach `nameOf` or
-// the application, and get the status 400 from an earlier release.
+// too. All three look like a `fetch` of a reserved name. So they need the receiver's key, and never reach `nameOf` or
+// the application.
 
 import { ClientRequest, type IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
@@ -126,7 +126,7 @@ export class Probes {
     ms: number,
     onResolved?: () => void,
   ): Promise<IncomingHttpHeaders> {
-    // Release 0.5.0 has no key, and would pass the request to its application.
+    // Without a key, it is no host of actors, and would pass the request to its application.
     if (key === undefined) return {};
     const { node, settings } = this.#deps;
     const origin = originOf(url, 'the url of a host');

@@ -119,7 +119,7 @@ export class Reachability {
     return `${finding}: ${ADVICE}`;
   }
 
-  /** A complaint is a PING for a reserved name, which an earlier release simply does not have. */
+  /** A complaint is a PING for a reserved name. */
   complain(owner: Contact, complaint: Complaint): void {
     const { node, view, settings } = this.#deps;
     if (hostKeyOf(owner) === settings.key) this.#onComplaint(complaint);

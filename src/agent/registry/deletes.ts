@@ -1,13 +1,12 @@
 // Deletes an entity at any agent: its own record, and the rows of other hosts by tombstones.
 
-import { localViewOf } from '../../base/local-view.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
 import { hasEnded } from '../../cluster/members/state.js';
-import { type Contact, type ContactId, type Disgover, DisgoverError, type FindOptions } from '../../index.js';
+import { type Contact, type ContactId, DisgoverError, type FindOptions } from '../../index.js';
 import { addressedBy } from './clients.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';
 import type { Records } from './records.js';
@@ -23,7 +22,6 @@ export interface DeleteOptions extends WriteOptions {
 }
 
 export interface DeletesDeps {
-  readonly node: Disgover;
   readonly rows: AgentRows;
   readonly records: Records;
   readonly order: WriteOrder;
@@ -61,7 +59,7 @@ export class Deletes {
 
   /** Resolves to the deleted rows of other hosts; `undefined` if the list has no such entity. */
   async #delete(id: ContactId, options: DeleteOptions): Promise<readonly Listing[] | undefined> {
-    const { node, rows, records, rivals, preconditions } = this.#deps;
+    const { rows, records, rivals, preconditions } = this.#deps;
     const record = preconditions.check(id, options);
     const to = record && !options.all ? addressedBy(record, undefined) : undefined;
     if (to?.length === 0) throw onlyClientsWithHandles();
@@ -70,24 +68,20 @@ export class Deletes {
     const isListed = ({ contact }: Listing) => listed?.equals(contact) === true;
     const parts = others.filter(({ contact }) => rivals.isPart(contact));
     const singles = others.filter((other) => !parts.includes(other));
-    const program = singles.find(
-      (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
-    );
+    const program = singles.find((other) => !other.state && isListed(other));
     const tested = options.expect && rivals.current(id, record);
     const standbys = record === undefined ? standbysToEnd(singles, listed, tested) : [];
     const ended = standbys.length > 0 ? standbys : singles.filter(isPrimary);
-    const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
     if (record === undefined) {
       if (program) throw hostedByProgram(rivals.hostOf(program));
       const part = parts.find(isLiving) ?? parts[0];
       if (part) throw partHostedBy(rivals.hostOf(part));
-      if (ended.length + earlier.length === 0) return undefined;
+      if (ended.length === 0) return undefined;
     }
     const tombstones = rivals.tombstonesFor(ended, record !== undefined);
-    if (tombstones.length + earlier.length > 0) preconditions.checkAdmitted();
+    if (tombstones.length > 0) preconditions.checkAdmitted();
     else if (record === undefined) return undefined;
     await records.apply(id, { type: 'delete', to }, tombstones);
-    for (const listing of earlier) await deleteByTakeOver(node, rivals, listing);
     return ended;
   }
 
@@ -129,22 +123,6 @@ function standbysToEnd(
 
 function isPrimary({ state }: Listing): boolean {
   return state !== undefined && !state.isStandby;
-}
-
-/**
- * A host of an earlier release knows no tombstones. This node registers a later version, so that the host
- * drops its own, and then withdraws it. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`; as `node.register`.
- */
-async function deleteByTakeOver(node: Disgover, rivals: Rivals, listing: Listing): Promise<void> {
-  const { contact, id } = listing.contact;
-  await localViewOf(node).register(contact);
-  const isDropped = await rivals.dropped([listing]);
-  await localViewOf(node).unregister(id);
-  if (!isDropped)
-    throw new DisgoverError(
-      'HOSTED_ELSEWHERE',
-      `${rivals.hostOf(listing)} runs an earlier release and keeps it: delete it there`,
-    );
 }
 
 function onlyClientsWithHandles(): DisgoverError {

@@ -4,8 +4,7 @@
 // process that merely lacks it. So a part would outlast its end if the agent restarts before the withdrawal has arrived.
 //
 // Invariant: for as long as a holder may have an ended part, the store has it too, as a record whose lease is over. It
-// replaces the living record in one write. Each start withdraws such a record instead of restoring it, also a start of an
-// earlier release.
+// replaces the living record in one write. Each start withdraws such a record instead of restoring it.
 //
 // A part that has expired in maintenance keeps that mode for the next part, as long as any other registration would.
 

@@ -14,7 +14,6 @@ import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Health } from '../../cluster/directory/row-state.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
-import { runOf } from '../../cluster/list/runs.js';
 import { addressOf, memberOf } from '../../cluster/member.js';
 import type { Member } from '../../cluster/members/member-list.js';
 import { hasEnded } from '../../cluster/members/state.js';
@@ -125,7 +124,7 @@ export class Rivals {
     return ended.find((row) => {
       const { status, reason } = row.state?.health ?? {};
       const ofAgent = this.#rows.members.get(row.origin)?.contact.contact.maintenance;
-      // In a row that has come from or through 0.3.0, only the reason tells whose maintenance it is.
+      // In a row that release 0.3.0 has stored, only the reason tells whose maintenance it is.
       const isOwn = row.state?.isDrained || (reason !== ofAgent && reason !== REPORTED_FAILURE);
       return status === 'maintenance' && isOwn && repeats(given, row);
     })?.state?.health;
@@ -189,17 +188,10 @@ export class Rivals {
       throw new DisgoverError('HOSTED_ELSEWHERE', `${this.hostOf(listing)} has signed it with another key`);
   }
 
-  /** Whether the host runs an earlier release, which knows no tombstones. */
-  isOfEarlierRelease({ origin, state }: Listing): boolean {
-    return state === undefined && runOf(this.#rows.members.get(origin)) === undefined;
-  }
-
   /** Resolves to whether living agents drop or replace these rows in time. Library hosts keep theirs. */
   dropped(listings: readonly Listing[]): Promise<boolean> {
     const { directory, members } = this.#rows;
-    const awaited = listings.filter(
-      (listing) => listing.state !== undefined || this.isOfEarlierRelease(listing),
-    );
+    const awaited = listings.filter(({ state }) => state !== undefined);
     const isDropped = ({ origin, contact, state }: Listing) => {
       const row = directory.origin(origin)?.get(contact.id);
       return (

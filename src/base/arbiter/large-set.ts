@@ -7,7 +7,7 @@ import { canonicalJsonOfValid, hasTooManyEntries, isSameJson, jsonBytesOf } from
 
 /** The size of one element, and of the contact without its elements. Any slice of the set then fits into a contact. */
 const PIECE_BYTES = 1_024;
-/** Half a contact, so that a node of an earlier release has room to add to an abridged set. */
+/** Half a contact, which leaves room for the contact's other fields. */
 const SLICE_BYTES = 1_536;
 
 /** A property of an object, or an item of an array. */

@@ -4,7 +4,6 @@
 // Invariant: the requester restores the response before anything reads it, from the very values that it has named. So no
 // other code can tell the difference, whatever the arbiter, and naming the wrong value costs only bytes. A restored value
 // is the named object itself, so it is not parsed or hashed again. Its stamp and lifetime are always read from the response.
-// Releases up to 0.8 ignore the hashes, and respond in full.
 
 import { equalBytes } from '../id/bytes.js';
 import type { EncodedContact } from './contact-codec.js';

@@ -99,11 +99,9 @@ export function define(command: Command, context: Context): void {
         throw new DisgoverError('BAD_OPTION', 'only --claim works without an agent');
       const contact = service === undefined ? given : { ...given, service };
       const checks = await checksOf(checkFlags);
-      // Agents of earlier releases know only `check`.
-      const checked = checks.length > 1 ? { checks } : { check: checks[0] };
       await askOnlyAgent(flags, context, async (agent, call) => {
         const onWarning = ({ message }: DisgoverError) => output.notice(`warning: ${message}`);
-        const terms = { ...call, ...checked, standby, onWarning };
+        const terms = { ...call, checks, standby, onWarning };
         const registration = detach
           ? undefined
           : await agent.register(contact, { ...terms, ttlMs: ttl, ...connectionNotices(context) });

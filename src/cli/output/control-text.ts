@@ -24,6 +24,6 @@ export function controlText(
   }
 }
 
-// An agent of an earlier release names no cause.
+// For a state that comes without a cause.
 const NO_STORE = 'its store cannot be reached, so no control plane exists yet and every node may join';
 const NO_LEADER = 'no node is admitted until there is a majority and a leader; everything else keeps working';

@@ -42,7 +42,7 @@ export async function missAtAgent(agent: AgentClient, id: ContactId, call: Call)
   return { health, isService, isInstance: instances?.contacts[0] !== undefined };
 }
 
-/** Also undefined if the agent refuses: it is of an earlier release, or the token may not read. */
+/** Also undefined if the agent refuses, as when the token may not read. */
 export async function healthAtAgent(
   agent: AgentClient,
   id: ContactId,

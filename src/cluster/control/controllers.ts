@@ -20,12 +20,10 @@ export class Controllers {
     return this.#members.size;
   }
 
-  /** The controllers that can decide for this cluster. Those of earlier releases name no cluster. */
+  /** The controllers that can decide for this cluster. */
   get deciding(): readonly EncodedContact[] {
     const own = this.#decisions.system?.cluster;
-    return this.#contacts.filter(
-      ({ contact }) => contact.control === 'normal' && (contact.cluster ?? own) === own,
-    );
+    return this.#contacts.filter(({ contact }) => contact.control === 'normal' && contact.cluster === own);
   }
 
   get isLed(): boolean {

@@ -141,7 +141,7 @@ export class Gate {
     if (greeting !== undefined) this.#accepted.add(greeting);
     if (!this.isGuest(peer)) return 'member';
     if (greeting?.[0] === VERSION) return this.#isUninformed(greeting) ? 'NOT_ADMITTED' : 'guest';
-    // Nodes of the first release and programs that are not members never ask for admission.
+    // Programs that are not members never ask for admission.
     return this.isReader(peer) ? 'reader' : 'NOT_ADMITTED';
   }
 

@@ -26,13 +26,8 @@ export interface LostDenialsDeps {
   readonly controllers: () => readonly EncodedContact[];
 }
 
-/** `unsupported`: the leader is of a release that does not take denials. */
-type Outcome = 'taken' | 'failed' | 'unsupported';
-
 export class LostDenials {
   readonly #deps: LostDenialsDeps;
-  /** The leadership that does not take denials. They wait for the next one. */
-  #unsupported: string | undefined;
   #isRunning = false;
   #isEnded = false;
 
@@ -47,9 +42,9 @@ export class LostDenials {
     this.#isRunning = true;
     alarms.after(afterMs, async () => {
       // The host throws if the node has closed meanwhile.
-      const outcome = await this.#send().catch(() => 'failed');
+      const isTaken = await this.#send().catch(() => false);
       this.#isRunning = false;
-      this.review(outcome === 'failed' ? jittered(host.runtime, RETRY_MS, 0.5) : 0);
+      this.review(isTaken ? 0 : jittered(host.runtime, RETRY_MS, 0.5));
     });
   }
 
@@ -57,36 +52,29 @@ export class LostDenials {
     this.#isEnded = true;
   }
 
-  get #leadership(): string {
-    const { cluster, epoch, term } = this.#deps.decisions.system ?? {};
-    return `${cluster} ${epoch} ${term}`;
-  }
-
   /** The leader, if there are denials that it would take from this node. */
   #leader(): EncodedContact | undefined {
     const { own, decisions, controllers } = this.#deps;
     if (this.#isEnded || decisions.vanished.size === 0 || decisions.admitted(own) === undefined)
       return undefined;
-    if (this.#unsupported === this.#leadership) return undefined;
     return controllers().find(({ id }) => id === decisions.system?.leader);
   }
 
-  async #send(): Promise<Outcome> {
+  /** Resolves to whether the leader has taken some denials. */
+  async #send(): Promise<boolean> {
     const { decisions } = this.#deps;
-    const [leader, leadership] = [this.#leader(), this.#leadership];
-    if (leader === undefined) return 'failed';
+    const leader = this.#leader();
+    if (leader === undefined) return false;
     const denials = [...decisions.vanished].slice(0, DENIALS_AT_ONCE);
-    const outcome = await this.#give(leader, denials);
-    if (outcome === 'taken') for (const denial of denials) decisions.vanished.delete(denial);
-    if (outcome === 'unsupported') this.#unsupported = leadership;
-    return outcome;
+    const isTaken = await this.#give(leader, denials);
+    if (isTaken) for (const denial of denials) decisions.vanished.delete(denial);
+    return isTaken;
   }
 
-  async #give(leader: EncodedContact, denials: readonly Denial[]): Promise<Outcome> {
+  async #give(leader: EncodedContact, denials: readonly Denial[]): Promise<boolean> {
     const { host, own, authority } = this.#deps;
-    if (leader.id === own) return (await authority?.takeDenials?.(own, denials)) ? 'taken' : 'failed';
+    if (leader.id === own) return (await authority?.takeDenials?.(own, denials)) === true;
     const answer = await askPeer(host, leader.contact, EncodedContact.from({ id: own, denials }));
-    if (answer === undefined || answer.hasDenials === false) return 'failed';
-    return answer.hasDenials === true ? 'taken' : 'unsupported';
+    return answer?.hasDenials === true;
   }
 }

@@ -32,7 +32,7 @@ export interface Batch {
    * origin's whole table, which starts at 0: registrations that are in none of the parts have ended.
    */
   readonly part?: 'more' | 'last';
-  /** The origin is an agent, and no member on the way has dropped the states of its rows. */
+  /** The origin is an agent, so its rows have states. */
   readonly hasStates?: true;
   /**
    * The origin is dead or has left, and the sender has dropped its rows to make room. Only its position is

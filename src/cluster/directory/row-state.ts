@@ -24,7 +24,7 @@ export interface RowState {
    * A standby is a fallback: it is listed only while no other row of its id is, apart from other standbys.
    */
   readonly isStandby?: boolean | undefined;
-  /** The entry itself was put into maintenance, whether or not its whole agent was. Absent in 0.3.0. */
+  /** The entry itself was put into maintenance, whether or not its whole agent was. Absent in rows that 0.3.0 has stored. */
   readonly isDrained?: boolean | undefined;
 }
 
@@ -38,9 +38,8 @@ export function isFailing(health: Health | undefined): boolean {
 }
 
 /**
- * Whether a batch shows the row as deleted, and carries its contact with the state instead. Members of
- * releases without states would otherwise list a failing row or a standby. docs/contributing/protocol.md calls such a row
- * "withheld".
+ * Whether a batch shows the row as deleted, and carries its contact with the state instead. A member that
+ * ignores states would otherwise list a failing row or a standby. docs/contributing/protocol.md calls such a row "withheld".
  */
 export function isSentAsDeleted(state: RowState | undefined): boolean {
   return state !== undefined && (state.isStandby === true || isFailing(state.health));

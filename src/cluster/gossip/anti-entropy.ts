@@ -16,7 +16,7 @@ import { CONTROL } from '../directory/control-origin.js';
 import type { Directory } from '../directory/directory.js';
 import type { Grace } from '../list/graces.js';
 import type { RowRules } from '../list/row-rules.js';
-import { awaitsList, type Runs, runOf } from '../list/runs.js';
+import { awaitsList, type Runs } from '../list/runs.js';
 import type { KnownMembers, Member } from '../members/member-list.js';
 import { NEIGHBOURS } from '../members/neighbours.js';
 import { ProbeOrder } from '../members/probe-order.js';
@@ -209,16 +209,6 @@ export class AntiEntropy {
     const [other] = this.#withoutOwn([position]);
     if (other !== undefined && other.number > this.#deps.directory.upTo(other.origin))
       this.deliveries.want(peer, other);
-  }
-
-  /** Asks a member that keeps the states of rows for those of an agent, if possible the agent itself. */
-  wantStates(origin: ContactId): void {
-    const { members, host } = this.#deps;
-    const others = [...members.list].filter(
-      (one) => this.#isPartner(one.contact.id) && runOf(one) !== undefined,
-    );
-    const source = this.#isPartner(origin) ? origin : picked(host.runtime, others, 1)[0]?.contact.id;
-    if (source !== undefined) this.deliveries.request(source, origin);
   }
 
   /** Answers a question of another member. */

@@ -6,7 +6,7 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 import { AdmissionFilter } from '../control/admission-filter.js';
 import type { Batch } from '../directory/batch.js';
 import { CONTROL } from '../directory/control-origin.js';
-import { hasStates, runOf } from '../list/runs.js';
+import { runOf } from '../list/runs.js';
 import type { MemberUpdate } from '../members/member-update.js';
 import { isLiving } from '../members/state.js';
 import { Challenges } from '../twins/challenges.js';
@@ -106,10 +106,6 @@ export class Inbox {
     }
     if (this.#challenges.has(origin) || this.#isOverruled(batch)) return 0;
     const before = directory.upTo(origin);
-    if (this.#lacksStates(batch)) {
-      if (upTo > before) antiEntropy.wantStates(origin);
-      return 0;
-    }
     const outcome = origin === me.contact.id ? 'missing' : directory.apply(batch);
     if (outcome === 'missing') antiEntropy.has(peer, { origin, number: upTo });
     if (outcome === 'known') outbox.rows.knows(peer, origin, upTo);
@@ -141,13 +137,5 @@ export class Inbox {
     const member = members.list.get(origin);
     if (member?.contact.contact.born === undefined || member === members.me) return false;
     return upTo < (runOf(member) ?? 0) && directory.origin(origin)?.isHidden === false;
-  }
-
-  /** Whether a member of an earlier release has forwarded the rows of another agent without their states. */
-  #lacksStates({ origin, upTo, hasStates: isWhole, isEvicted }: Batch): boolean {
-    const { members } = this.#deps;
-    if (isWhole || isEvicted) return false;
-    const member = members.list.get(origin);
-    return member !== members.me && hasStates(member) && upTo >= (runOf(member) ?? 0);
   }
 }

@@ -83,7 +83,7 @@ export class Outbox {
     // Each peer hears of a departure directly, because the one that would pass it on may be leaving too.
     if (members.me.state === 'left') message.add({ type: 'update', update: members.me });
     const ofMembers = this.rows.size > 0 ? Math.floor(budget * (1 - ROWS_SHARE)) : budget;
-    for (const update of members.updatesFor(peer, ofMembers)) message.add(offers.itemFor(update, peer));
+    for (const update of members.updatesFor(peer, ofMembers)) message.add(offers.itemFor(update));
     this.rows.put(message, peer);
     if (state !== 'dead') antiEntropy.tombstones.put(message, peer, members.list.living);
     return message;

@@ -42,7 +42,7 @@ export function companyOf(
 
 /**
  * Whether the asker knows every member that the answer names. `undefined` if the answer has no such list: the
- * node is not a member yet, or runs an earlier release.
+ * node is not a member yet.
  */
 export function isOurs(answer: readonly Item[], isKnown: (id: ContactId) => boolean): boolean | undefined {
   return answer.find((item) => item.type === 'company')?.ids.every(isKnown);

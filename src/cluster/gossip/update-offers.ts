@@ -12,7 +12,7 @@ import { type Item, itemBytes } from '../wire/codec.js';
 
 /** How often a member sends an update in full. */
 const FULL_SENDS = 2;
-/** The field of a member's contact that says it takes offers. Members of earlier releases lack it. */
+/** Members of 0.9.0 make offers only to a member whose contact has this field. */
 export const TAKES_OFFERS = { v: 2 } as const;
 
 export interface UpdateOffersDeps {
@@ -34,11 +34,9 @@ export class UpdateOffers {
   }
 
   /** The update, or an offer of it. Suspicions and deaths are urgent, and always travel in full. */
-  itemFor(update: MemberUpdate, peer: ContactId): Item {
-    const { list } = this.#deps;
+  itemFor(update: MemberUpdate): Item {
     const recent = this.note(update);
-    const takesOffers = Number(list.get(peer)?.contact.contact.v) >= TAKES_OFFERS.v;
-    const isOffered = recent !== undefined && takesOffers && ++recent.sends > FULL_SENDS;
+    const isOffered = recent !== undefined && ++recent.sends > FULL_SENDS;
     return isOffered ? { type: 'offer', fingerprint: fingerprintOf(update) } : { type: 'update', update };
   }
 

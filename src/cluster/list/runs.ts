@@ -23,7 +23,7 @@ const SPREAD_MS = 10_000;
 
 /**
  * The run number: the number from which the member's process counts its rows. It comes from the clock, so a
- * later run normally has a higher one. Members of earlier releases send none.
+ * later run normally has a higher one. A former member from the store may have none.
  */
 export function runOf(member: Pick<Member, 'contact'> | undefined): number | undefined {
   const run = member?.contact.contact.run;
@@ -35,7 +35,7 @@ export function hasStates(member: Pick<Member, 'contact'> | undefined): boolean 
   return member?.contact.contact.states === true;
 }
 
-/** Whether the member is a new agent that has no list yet. Programs and agents of earlier releases never say so. */
+/** Whether the member is a new agent that has no list yet. Programs never say so. */
 export function awaitsList(member: Pick<Member, 'contact'>): boolean {
   return member.contact.contact.awaitsList === true;
 }
@@ -131,7 +131,7 @@ export class Runs {
     const place = placeOf(member.contact);
     const wasOver = !isLiving(before);
     const run = runOf(member) ?? 0;
-    // A member of an earlier release or a store has dropped the states, so failing rows would be listed.
+    // The store of an earlier release has dropped the states, so failing rows would be listed.
     if (hasStates(member) && !directory.origin(id)?.hasStates && directory.upTo(id) >= run)
       directory.forget(id);
     if (isLiving(member) || !this.#places.has(place)) this.#places.set(place, id);

@@ -25,7 +25,7 @@ export interface MemberUpdate {
 export const stateNumbers: Readonly<Record<MemberState, number>> = { alive: 1, suspect: 2, dead: 3, left: 4 };
 
 /**
- * The `endedAt` of a member that is to be forgotten. The lowest `endedAt` wins a join, so all releases treat
+ * The `endedAt` of a member that is to be forgotten. The lowest `endedAt` wins a join, so all members treat
  * the member as having ended long ago.
  */
 export const LONG_AGO = 1;

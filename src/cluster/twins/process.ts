@@ -5,7 +5,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 /**
  * The start of the process, in milliseconds since the Unix epoch: `born` if present, else derived from its
- * run number (see ../list/runs.ts). Members of the first release send neither, and get 0.
+ * run number (see ../list/runs.ts). It is 0 for a contact that has neither.
  */
 export function startOf({ contact: { born, run } }: EncodedContact): number {
   if (typeof born === 'number') return born;

@@ -304,10 +304,7 @@ export class ControlLog {
     if (this.isLeader) return this.#beginEpoch(request);
     await this.#commit({ puts: [{ key: keys.epochRequest, value: JSON.stringify(request) }] });
     if (!(await this.until(() => this.#isFulfilled(request))))
-      throw new DisgoverError(
-        'CONTROL_UNAVAILABLE',
-        'no leader has begun the epoch: none leads, or it is of an earlier release',
-      );
+      throw new DisgoverError('CONTROL_UNAVAILABLE', 'there is no leader to begin the epoch');
   }
 
   /** Gives up the leadership, so that another controller can lead at once. Takes at most 2 s. */

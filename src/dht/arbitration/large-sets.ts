@@ -1,12 +1,12 @@
 // A large set is a merge that has outgrown the limits of a contact: up to 32 KiB and 1,024 elements. It comes from
 // `gSet`, or from a custom arbiter that has told `withSets` where its elements are.
 //
-// Problem: a contact must fit into the optional parts of a message and into a row of a cluster, and releases up to 0.7
-// refuse a frame with a larger one. But a pool of workers needs more room.
+// Problem: a contact must fit into the optional parts of a message and into a row of a cluster. But a pool of workers
+// needs more room.
 //
 // So only the merge grows, and each host's own part stays an ordinary contact. A find asks for the whole set with
 // `readsLargeSet`. A handoff carries it in slices. All other messages carry it *abridged*: with just the elements that the
-// bounds of 0.7 would keep, or with the first ones of a custom set. That is enough for a host, which needs the set's version.
+// bounds of an ordinary set would keep, or with the first ones of a custom set. That is enough for a host, which needs the set's version.
 //
 // Invariant: a large set is never a registration, and it travels only as the `exact` of a response that was asked for
 // it. An abridged set is a subset of the whole, so merging the two loses nothing.

@@ -45,14 +45,8 @@ describe('the name that a forwarding host has chosen', () => {
     expect(hosts.seen).to.deep.equal([]);
   });
 
-  it('is not sent to a host of an earlier release, whose actor would see it', async () => {
-    const [{ node, server, url }, front] = await hosts.ownerAndFront();
-    server
-      .removeAllListeners('request')
-      .on('request', ({ headers }, response) => response.end(headers['disgover-name']));
-    await node.claim({ name: 'room/0.5.0', data: { url } });
-    await node.claim({ name: 'room/0.6.0', data: { url }, actorKey: 'x'.repeat(16) });
-    for (const [name, text] of Object.entries({ a: 'room/a', '0.5.0': '', '0.6.0': '' }))
-      expect(await post(front, `/${name}`)).to.include({ status: 200, text });
+  it('is asked of hosts of 0.9.0, by the end of the key', async () => {
+    const [{ node }] = await hosts.ownerAndFront();
+    expect((await node.find({ name: 'room/a' }))?.actorKey).to.match(/\.n$/);
   });
 });

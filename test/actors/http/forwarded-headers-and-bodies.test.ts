@@ -158,14 +158,6 @@ describe('a host that forwards', () => {
     expect(body.equals(Buffer.from(await response.arrayBuffer()))).to.equal(true);
   });
 
-  it('sends the status 102 for which a host of release 0.5.0 waits', async () => {
-    const [owner] = await hosts.ownerAndFront();
-    const headers = { 'disgover-forwarded': 'call', 'disgover-expect': '102' };
-    const outgoing = request(`${owner.url}/a`, { method: 'PUT', headers });
-    outgoing.on('information', () => outgoing.end('late')).flushHeaders();
-    expect(String(await buffer((await once(outgoing, 'response'))[0]))).to.equal('late');
-  });
-
   it('closes a socket whose host still answers, but no longer has its actor @slow', async () => {
     const [owner, front] = await hosts.ownerAndFront();
     // No actor has this socket, so it stays open, like one of a machine that has restarted.

@@ -94,11 +94,11 @@ describe('the first check of a url', () => {
     ['127.0.0.1', ['unreachable']],
     ['listed.test', []],
   ] as const)
-    it(`${expected.length ? 'believes' : 'ignores'} the failure of a prober of 0.8.0 at ${name} @slow`, async () => {
-      const released = createServer((_, response) =>
+    it(`${expected.length ? 'believes' : 'ignores'} a failure at ${name} if the prober has looked up no name @slow`, async () => {
+      const prober = createServer((_, response) =>
         response.writeHead(204, { 'disgover-reached': 'no' }).end(),
       );
-      await hosts.start({ node, url: `http://127.0.0.1:${await listening(released)}` });
+      await hosts.start({ node, url: `http://127.0.0.1:${await listening(prober)}` });
       const host = await hosts.start({ nameOf, node, url: `http://${name}:${await brokenSidecar()}` });
       expect(await resultOf(host)).to.deep.equal(expected);
     });

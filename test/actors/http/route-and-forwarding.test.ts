@@ -54,7 +54,7 @@ describe('actors over HTTP', () => {
           host: new URL(front.url).host,
           'x-forwarded-for': '127.0.0.1',
         })
-        .and.not.to.have.any.keys('disgover-forwarded', 'disgover-expect');
+        .and.not.to.have.any.keys('disgover-forwarded', 'disgover-name');
       expect(front.rooms.counters).to.include({ forwarded: 1, active: 0 });
     });
 

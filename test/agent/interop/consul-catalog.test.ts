@@ -5,13 +5,12 @@ import { indexOf, read, register, statuses, TTL, write } from './consul-calls.js
 
 describe("Consul's catalog", () => {
   it(
-    'has indexes that Lua can print, and answers one of an earlier release at once',
+    'has indexes that Lua can print, and answers one from the future at once',
     story(async ({ world, a }) => {
       for (const path of ['catalog/services', 'status/leader'])
         expect(await indexOf(a, path)).to.be.below(1e14);
       const before = world.runtime.now();
-      for (const index of ['1798375201152861', '1.7983752011529e+15', '1.7983752011529e%2B15'])
-        expect(await read(a, `catalog/services?index=${index}`)).to.deep.equal({});
+      expect(await read(a, 'catalog/services?index=1798375201152861')).to.deep.equal({});
       expect(world.runtime.now() - before).to.be.below(1_000);
     }),
   );

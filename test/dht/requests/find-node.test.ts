@@ -194,7 +194,7 @@ describe('answerFindNode', () => {
     expect(nodesOf({ announced })).not.to.have.property('declined');
   });
 
-  it('waits for a host as long as the asker says: 250 ms for an earlier release, never for an announce', () => {
+  it('waits for a host as long as the asker says: 250 ms by default, never for an announce', () => {
     const waits: unknown[] = [];
     const freshness = { maxAgeMs: 0, waitMs: 900, alive: true };
     for (const request of [{ freshness }, {}, { announced: [thing] }])

@@ -113,7 +113,7 @@ describe('a large set', () => {
       expect(Object((await findAt(group, 'client')).data).workers).to.have.members(numbers);
     }));
 
-  it('is abridged for a node that has the bounds of earlier releases', () =>
+  it('is abridged for a node that has the bounds of an ordinary set', () =>
     withPool(growOnly, async (group) => {
       const bounded = gSet({ path: 'workers', maxEntries: 256 });
       const node = await group.start('bounded', ['node-0'], bounded);

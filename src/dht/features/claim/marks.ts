@@ -1,4 +1,4 @@
-// The fields that a claim adds to its contact. They are in the contact, so holders of any release pass them on.
+// The fields that a claim adds to its contact. They are in the contact, so holders pass them on.
 
 import type { Contact } from '../../../base/contracts/contact.js';
 import { Refusal } from '../../../base/errors.js';

@@ -28,7 +28,7 @@ export interface ReachabilityDeps
 const DIAL_BACK_MS = limits.handshakeMs + limits.requestFirstMs;
 /** After a partition, peers still say that their last dial has failed. They try again within about a minute. */
 const BLOCKED_MS = 75_000;
-/** A node that nobody can dial has learnt that by then. A peer of release 0.8.0 may see no need to dial. */
+/** A node that nobody can dial has learnt that by then. */
 const FIRST_CHECK_MS = 30_000;
 const UNDIALLABLE_HINT =
   'other nodes cannot connect to the address of this node, so they do not find it or its registrations: check the firewall and the option `advertise`';

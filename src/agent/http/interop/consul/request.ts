@@ -47,10 +47,7 @@ export function filterIn(query: URLSearchParams, sample: object): Filter {
 
 export function indexIn(query: URLSearchParams): number {
   const text = query.get('index') || '0';
-  // Lua prints the 16 digits of earlier releases with an exponent.
-  return /^\d+(?:(?:\.\d+)?e[+ ]\d+)?$/.test(text)
-    ? Number(text.replace(' ', '+'))
-    : refuseQuery(`index must be a whole number, got ${quote(text)}`);
+  return /^\d+$/.test(text) ? Number(text) : refuseQuery(`index must be a whole number, got ${quote(text)}`);
 }
 
 export function indexHeaders(index: number): Readonly<Record<string, string>> {

@@ -1,5 +1,5 @@
 // Sends replicas to the holders that lack them and do not ask for them (Maymounkov and Mazières 2002, §2.5). These are
-// nodes that replace a departed holder, are back from a partition, join with an older disgover version, or were
+// nodes that replace a departed holder, are back from a partition, join without asking for their share, or were
 // unresponsive when a closing node left their copies here.
 //
 // After the routing table has changed, one pass compares each id's holders before and after. Of the holders that had the

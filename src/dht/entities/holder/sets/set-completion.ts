@@ -1,8 +1,7 @@
 // Completes a grow-only set that another holder has handed off.
 //
-// The sender's merge may be abridged, if it runs a release up to 0.7, and `handed-merges.ts` cannot take it while an
-// undeclared arbiter has never merged. So once any host has confirmed its contact, or has failed to, the new holder also
-// fetches the set from the other holders.
+// `handed-merges.ts` cannot take the sender's merge while an undeclared arbiter has never merged. So once any host has
+// confirmed its contact, or has failed to, the new holder also fetches the set from the other holders.
 //
 // A holder keeps a set only while it has some host's copy. It therefore also keeps the copy of an absent host, which has
 // exited or is cut off. Otherwise the set would vanish halfway through a rolling restart, since a find needs half of the

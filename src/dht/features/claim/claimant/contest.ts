@@ -69,7 +69,7 @@ const SPLITS_WITHOUT_FIND = 2;
 
 /** A vote does not say why it abstains. A full holder reports the condition `storeFull` itself. */
 const HOLDERS_ABSTAIN =
-  'most holders do not vote, normally because they are full: raise their heldBytes. Holders that are isolated, or of an earlier release, do not vote either';
+  'most holders do not vote, normally because they are full: raise their heldBytes. Holders that are isolated do not vote either';
 const NOT_DEAD_YET = 'its host does not count as dead yet';
 const SEEDS_LEAD_NOWHERE =
   'claims and actors wait for a second node, and the seeds have led to none yet. See node.bootstrap.explain()';

@@ -6,7 +6,7 @@ import type { HostCopy } from '../../../entities/contacts/copy.js';
 
 /** A stamp orders the registrations of an id: newer ones have higher stamps. This one means "no registration". */
 export const NO_STAMP = 0;
-/** Ranks a registration as the oldest if it has no `stamp`. Older versions of disgover send none. */
+/** Ranks a registration as the oldest if it has no `stamp`. */
 export const OLDEST_STAMP = 1;
 
 /** What a find has shown about the present owner. */

@@ -13,8 +13,8 @@
 // Invariant: an actor resumes only if it has had no successor. A takeover needs a vote. That vote comes either before
 // the voter's response, and is reported, or after it, and is refused until the renewed lease expires.
 //
-// That holds only if every voter is asked. So it is a doubt if a node is silent, has left, has restarted or runs an
-// earlier release, and if a response names a node that is not asked. The last is always so among more than k nodes.
+// That holds only if every voter is asked. So it is a doubt if a node is silent, has left or has restarted,
+// and if a response names a node that is not asked. The last is always so among more than k nodes.
 //
 // Where all nodes pledge, the pledges show whether there was a successor, and no such round is needed (`pledges/rules.ts`).
 

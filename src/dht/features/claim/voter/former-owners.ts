@@ -6,7 +6,7 @@
 // host. When a PING gets through, the host announces the id again, and the response to that announce ends its
 // claim. This detour ensures that a claim can be ended only by nodes that the owner itself chose as holders.
 //
-// A host that used `register` instead of `claim`, or runs disgover 0.4.0, keeps its registration when it is
+// A host that used `register` instead of `claim` keeps its registration when it is
 // told. The arbiter then chooses between its contact and the successor's. Until then the successor cannot lose
 // to that host, because the successor records the takeover too.
 
