@@ -1,6 +1,5 @@
 // `npm run bench -- <case> [--flag value]`. What each number means is in README.md.
 
-import { longRuns } from '../test/long-runs/runs.js';
 import { type Cases, runCommand } from '../test/support/runs/cases.js';
 
 const benchmarks: Cases = {
@@ -33,4 +32,4 @@ const benchmarks: Cases = {
   resolve: () => import('./resolve/main.js'),
 };
 
-await runCommand({ script: 'bench', manual: 'bench/README.md', cases: benchmarks, aliases: longRuns });
+await runCommand({ script: 'bench', manual: 'bench/README.md', cases: benchmarks });

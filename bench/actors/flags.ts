@@ -27,9 +27,7 @@ export const flags = {
     'overload: the share of its quota that the traffic takes (default: 0.8 for a pause, 0.6 for kills)',
   ),
   'handler-ms': number(0, 1_000, 'overload: the CPU time of the handler for each POST', 5),
-  proved: flag(
-    'overload: the hosts have quorum and maxLeaseMs. Those of an earlier release have only quorum',
-  ),
+  proved: flag('overload: the hosts have quorum and maxLeaseMs'),
   baseline: choice(['redis', 'released', 'none'], 'overload: what else runs the same job', 'redis'),
   released: text('a built clone of an earlier release, for overload, forwarding and starts'),
   seed: seed(1),

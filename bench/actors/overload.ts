@@ -245,8 +245,7 @@ function figuresOfBaseline(title: string, baseline: Measured | undefined): Figur
 
 export async function overload(parameters: Parameters): Promise<Figure[]> {
   const { baseline, proved } = parameters;
-  const quorum = proved ? { quorum: 3 } : {};
-  const level = proved ? { ...quorum, maxLeaseMs: 5_000 } : {};
+  const level = proved ? { quorum: 3, maxLeaseMs: 5_000 } : {};
   const old = baseline === 'released' ? releasedFolder('this baseline', parameters.released) : undefined;
   const figures: Figure[] = [];
   for (const cause of parameters.overloads.map((name) => causes[name])) {
@@ -254,7 +253,7 @@ export async function overload(parameters: Parameters): Promise<Figure[]> {
     const redis = baseline === 'redis' ? await measureOnRedis(parameters, cause) : undefined;
     const released = old
       ? await measure(parameters, cause, {
-          startHost: startWithDisgover(quorum),
+          startHost: startWithDisgover(level),
           givenShare: ours.share,
           folder: old,
         })

@@ -7,7 +7,7 @@ const PARTS = ['takeover', 'spread', 'idle', 'young', 'repair'] as const;
 export const flags = {
   parts: choices(PARTS, 'what is measured', PARTS),
   released: text(
-    'spread, idle, repair: a built clone of release 0.4.0 or later (spread: 0.7.0), or a project that has it installed',
+    'spread, idle, repair: a built clone of an earlier release, or a project that has it installed',
   ),
   lease: integer(0, 60_000, 'idle: leaseMs of the claims, from 2,000; 0 for no lease', 5_000),
   claims: integer(10, 200_000, 'idle: claims of the owner', 50_000),

@@ -78,8 +78,8 @@ async function start(
     },
     register: async () => (await node.register({})).id,
     find: async (id, maxAgeMs = 30_000) => {
-      // With the usual age, `fresh` only skips this node's cache and replicas. Ages came in 0.4.0, with claims.
-      const contact = await node.find(id, { fresh: true, ...('claim' in node && { maxAgeMs }) });
+      // With the usual age, `fresh` only skips this node's cache and replicas.
+      const contact = await node.find(id, { fresh: true, maxAgeMs });
       return contact && whereOf(contact);
     },
     findCached: (id) => node.find(id),

@@ -1,4 +1,4 @@
-// Large grow-only sets: their sizes and traffic, a group with an earlier release, a slow link, and the cost for others.
+// Large grow-only sets: their sizes and traffic, a slow link, and the cost for others.
 
 import { packagesOf } from '../../test/support/built/released.js';
 import { enterNamespace } from '../../test/support/processes/namespace.js';
@@ -7,23 +7,20 @@ import { choices, file, type Given, integer, seed, text } from '../../test/suppo
 import { record } from '../../test/support/runs/results.js';
 import { UsageError } from '../../test/support/runs/usage-error.js';
 import { bytesOfChanges, timeOfChanges } from './changes.js';
-import { besideRelease, fillAndReplace } from './pools.js';
+import { fillAndReplace } from './pools.js';
 import { overSlowLink } from './slow-link.js';
 import { smallContacts } from './small-contacts.js';
 
-const PARTS = ['plain', 'cluster', 'slow', 'bytes', 'mixed', 'small', 'time'] as const;
+const PARTS = ['plain', 'cluster', 'slow', 'bytes', 'small', 'time'] as const;
 
 export const flags = {
-  parts: choices(PARTS, '`slow` needs root, and the last three need --released', [
-    'plain',
-    'cluster',
-  ] as const),
+  parts: choices(PARTS, '`slow` needs root, and the last two need --released', ['plain', 'cluster'] as const),
   hosts: integer(1, 500, 'that add workers', 10),
   workers: integer(1, 50, 'of each host', 50),
   replicas: integer(2, 20, 'of the set', 20),
   kbits: integer(100, 1_000_000, 'a second, on the slow link', 2_000),
   seed: seed(1),
-  released: text('a built clone of an earlier release, such as 0.7.0 for `mixed`'),
+  released: text('a built clone of an earlier release'),
   json: file('where the figures are written'),
 };
 
@@ -31,7 +28,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   const parts: readonly (typeof PARTS)[number][] = given.parts;
   if (parts.includes('slow') && !enterNamespace()) return;
   const packages = () => {
-    if (given.released === undefined) throw new UsageError('--parts: mixed, small and time need --released');
+    if (given.released === undefined) throw new UsageError('--parts: small and time need --released');
     return packagesOf(given.released, '');
   };
   const runs = {
@@ -39,7 +36,6 @@ export async function run(given: Given<typeof flags>): Promise<void> {
     cluster: () => fillAndReplace(given, true),
     slow: () => overSlowLink(given),
     bytes: () => bytesOfChanges(given.seed),
-    mixed: () => besideRelease(given, packages().old),
     small: () => smallContacts(packages()),
     time: () => timeOfChanges(packages(), given.seed),
   };

@@ -17,7 +17,7 @@ const STEP_MS = 1_800_000;
 
 export const flags = {
   parts: choices(PARTS, 'calls needs etcd and redis-server', PARTS),
-  released: text('a built clone of release 0.4.0 or later (0.6.0 for ended), which is measured too'),
+  released: text('a built clone of an earlier release, which is measured too'),
   calls: integer(100, 100_000, 'calls: of each kind in a round', 1_000),
   rounds: integer(1, 25, 'calls: a figure is their median', 5),
   claims: integer(1_000, 150_000, 'idle: claimed names', 50_000),

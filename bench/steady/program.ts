@@ -16,7 +16,6 @@ type Package = typeof import('../../src/index.js') &
   typeof import('../../transports/tcp/index.js');
 
 const NODES = 20;
-/** Release 0.4.0 takes holders for new until then. */
 const SETTLE_MS = 30_000;
 const ROUND_TRIP_MS = 20;
 const HOUR_MS = 3_600_000;

@@ -82,8 +82,7 @@ class Stage {
       );
     const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) =>
       this.#play(request, ({ turn }) => onUpgrade(request, socket, head, turn));
-    if (attaches && 'attach' in rooms)
-      rooms.attach(server.on('request', request).on('upgrade', upgrade), nameOf);
+    if (attaches) rooms.attach(server.on('request', request).on('upgrade', upgrade), nameOf);
     else {
       server.on('request', (...given) => rooms.route(nameOf(given[0]), ...given, () => request(...given)));
       server.on('upgrade', (...given) => rooms.upgrade(nameOf(given[0]), ...given, () => upgrade(...given)));

@@ -1,4 +1,4 @@
-// The process of one host of rooms, of a standby, or of a bare proxy. It may run release 0.5.0, which has no `attach`.
+// The process of one host of rooms, of a standby, or of a bare proxy.
 
 import { once } from 'node:events';
 import { openSync, writeSync } from 'node:fs';
@@ -95,12 +95,7 @@ const calls = {
     };
     const onUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) =>
       sockets.handleUpgrade(request, socket, head, (ws) => ws.on('error', () => {}));
-    const { attach, route, upgrade } = rooms;
-    if (attach !== undefined) attach(server.on('request', onRequest).on('upgrade', onUpgrade), nameOf);
-    else {
-      server.on('request', (...given) => route(nameOf(given[0]), ...given, () => onRequest(...given)));
-      server.on('upgrade', (...given) => upgrade(nameOf(given[0]), ...given, () => onUpgrade(...given)));
-    }
+    rooms.attach(server.on('request', onRequest).on('upgrade', onUpgrade), nameOf);
     return url;
   },
 

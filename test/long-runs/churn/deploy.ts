@@ -89,14 +89,10 @@ async function deployByKills(
   await Promise.all(finds);
 }
 
-/** `data.kind` says whether a set has leases, which release 0.1.0 does not have. */
+/** `data.kind` says whether a set has leases. */
 function setOfMembers() {
-  try {
-    const arbiterParts = ({ data }: Contact) => (data as { kind?: Kind } | undefined)?.kind === 'with leases';
-    return { ...gSet({ path: 'members', leases: true }), arbiterParts };
-  } catch {
-    return gSet({ path: 'members' });
-  }
+  const arbiterParts = ({ data }: Contact) => (data as { kind?: Kind } | undefined)?.kind === 'with leases';
+  return { ...gSet({ path: 'members', leases: true }), arbiterParts };
 }
 
 const completeWith = (agree: number) => `complete with agree: ${agree}`;

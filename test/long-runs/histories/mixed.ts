@@ -2,7 +2,7 @@
 
 import type { Build } from '../../histories/finds/build.js';
 import { finds, sets } from '../../histories/finds/family.js';
-import { type FindHistory, historyOf, historyOfSets } from '../../histories/finds/history.js';
+import type { FindHistory } from '../../histories/finds/history.js';
 import { titleOf } from '../../histories/history.js';
 import { explain, type Family, run, shrink } from '../../histories/runner.js';
 import { exportsOf, packagesOf } from '../../support/built/released.js';
@@ -24,8 +24,7 @@ export async function runMixed(parameters: Parameters, folder: string): Promise<
   const name = parameters.family?.join() ?? 'finds';
   if (name !== 'finds' && name !== 'sets')
     throw new UsageError('--released: name one --family, finds or sets');
-  const [base, plan] = name === 'sets' ? [sets, historyOfSets] : [finds, historyOf];
-  const family = { ...base, historyOf: (seed: number) => plan(seed, false) };
+  const family = name === 'sets' ? sets : finds;
   const subPaths = ['', '/cluster', '/transports/memory', ...ARBITERS.map((name) => `/arbiters/${name}`)];
   const released = await exportsOf<Build>(packagesOf(folder, '').old, subPaths);
   const familyOf: FamilyOf = (network) => ({

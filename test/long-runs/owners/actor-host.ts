@@ -2,7 +2,7 @@
 
 import type { ClaimResult, Disgover } from '../../../src/index.js';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
-import { claimOptions, forEach, release } from './claims.js';
+import { claimOptions, forEach } from './claims.js';
 import type { Entry } from './journal.js';
 
 export interface Clock {
@@ -87,7 +87,7 @@ export class ActorHost {
     if (claim === undefined || this.#calls.has(name)) return;
     this.#calls.set(name, 'release');
     // A host that closes or is cut off may fail to tell the holders.
-    await release(this.#node, name, claim).catch(() => {});
+    await claim.release().catch(() => {});
     this.#calls.delete(name);
   }
 

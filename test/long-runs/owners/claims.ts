@@ -1,6 +1,6 @@
-// Names and claims, for nodes of this clone and of release 0.4.0.
+// Names and claims for the nodes of a run.
 
-import type { ClaimOptions, ClaimResult, Disgover } from '../../../src/index.js';
+import type { ClaimOptions, Disgover } from '../../../src/index.js';
 
 export const REPLICAS = 3;
 /** A host makes this many calls at once. With many more, processes that share two cores time out. */
@@ -13,11 +13,6 @@ export function namesOf(count: number): string[] {
 /** `leaseMs`: 0 for no lease. */
 export function claimOptions(leaseMs: number): ClaimOptions {
   return leaseMs > 0 ? { leaseMs } : {};
-}
-
-/** The claims of release 0.4.0 have no `release`. */
-export function release(node: Disgover, name: string, claim: ClaimResult): Promise<unknown> {
-  return 'release' in claim ? claim.release() : node.unregister({ name });
 }
 
 /** Makes the call for each name, `width` at a time. */

@@ -1,4 +1,4 @@
-// Every check of the upgrade from an earlier release: agents, the control plane, claims, actors, finds and sets.
+// Every check of the upgrade from the previous release: nodes, agents, the control plane, claims, actors, finds and sets.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,14 +16,15 @@ import { releasedBuild } from '../owners/simulated.js';
 import { rollControlled } from './agents/controlled.js';
 import { openFolders, roll } from './agents/parts.js';
 import { upgradeUnderPosts } from './bodies.js';
+import { inOneGroup, keptApart } from './nodes.js';
 import { upgradeOwners } from './owners.js';
 import { upgradeAndBack } from './pledges.js';
 import { rollback } from './rollback.js';
 
-/** The parts that work with 0.2.0, which is built if no release is given. */
-const OF_AGENTS = ['folders', 'rolling'] as const;
 const PARTS = [
-  ...OF_AGENTS,
+  'nodes',
+  'folders',
+  'rolling',
   'control',
   'owners',
   'pledges',
@@ -32,12 +33,14 @@ const PARTS = [
   'sets',
   'actors',
   'rollback',
+  'refused',
 ] as const;
 type Part = (typeof PARTS)[number];
 
 export const flags = {
-  what: choices(PARTS, 'what is checked; by default all, but without --released only folders and rolling'),
-  released: text('a built clone of a release, or a project that has it installed; default: 0.2.0'),
+  what: choices(PARTS, 'what is checked; by default all, but refused only with --refused'),
+  released: text('a built clone of a release, or a project that has it installed; default: 0.9.0'),
+  refused: text('of refused: the same for release 0.7.0'),
   folders: integer(1, 1_000, 'of folders: old agents that are killed while clients write', 20),
   seeds: integer(1, 1_000, 'of owners, pledges and proved: runs of each story', 5),
   histories: integer(1, 1_000_000, 'of finds and sets: random histories', 100),
@@ -49,10 +52,9 @@ export const flags = {
 type Parameters = Given<typeof flags>;
 
 export async function run(given: Parameters): Promise<void> {
-  const possible: readonly Part[] = given.released === undefined ? OF_AGENTS : PARTS;
-  const chosen = given.what ?? possible;
-  const impossible = chosen.find((part) => !possible.includes(part));
-  if (impossible !== undefined) throw new UsageError(`--what: ${impossible} needs --released`);
+  const chosen = given.what ?? PARTS.filter((part) => part !== 'refused' || given.refused !== undefined);
+  if (chosen.includes('refused') && given.refused === undefined)
+    throw new UsageError('--what: refused needs --refused');
   const scratch = mkdtempSync(join(tmpdir(), 'disgover-upgrade-'));
   try {
     const parts = partsOf(packagesOf(given.released, scratch), scratch, given);
@@ -80,6 +82,7 @@ function partsOf(
     return runMixed({ ...parametersOf(args, historyFlags), released: old }, old);
   };
   return {
+    nodes: async () => gate('nodes / processes of both releases in one group', await inOneGroup(packages)),
     folders: () => openFolders(packages, given.folders, given.seed),
     rolling: () => roll(packages, scratch),
     control: () => rollControlled(packages, mkdtempSync(join(scratch, 'control-'))),
@@ -93,5 +96,7 @@ function partsOf(
     actors: async () =>
       gate('actors / small, large and slow bodies', await upgradeUnderPosts(old, given.seed)),
     rollback: async () => gate('rollback / pauses and kills behind nginx', await rollback(old, given)),
+    refused: async () =>
+      gate('refused / a release that is too old', await keptApart(packagesOf(given.refused, scratch))),
   };
 }

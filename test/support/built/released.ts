@@ -7,8 +7,8 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { UsageError } from '../runs/usage-error.js';
 
-/** Release 0.2.0. */
-const COMMIT = '0232e7f';
+/** Release 0.9.0. */
+const COMMIT = 'b27cf092';
 
 export type Version = 'old' | 'new';
 /** The folder of each version's package. */
@@ -17,9 +17,6 @@ export type Packages = Readonly<Record<Version, string>>;
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 export const mainOf = (folder: string) => join(folder, 'dist/cli/main.js');
-
-/** Whether the agents of a package hear of a move while a check fails. That came in 0.3.0, with the resolver. */
-export const hasTombstones = (folder: string) => existsSync(join(folder, 'dist/src/resolve'));
 
 /** The exports of these entry points of a package, in one object. */
 export async function exportsOf<Exports>(folder: string, subPaths: readonly string[]): Promise<Exports> {

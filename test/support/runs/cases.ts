@@ -16,38 +16,21 @@ interface Script {
   readonly script: string;
   readonly manual: string;
   readonly cases: Cases;
-  /** The cases of another script. One runs if `cases` lacks its name, or if it alone accepts the flags. */
-  readonly aliases?: Cases;
 }
 
-export async function runCommand({ script, manual, cases, aliases = {} }: Script): Promise<void> {
+export async function runCommand({ script, manual, cases }: Script): Promise<void> {
   const [name = '', ...args] = process.argv.slice(2);
   const usage = `usage: npm run ${script} -- ${Object.keys(cases).join(' | ')} [--help] [--flag value]; see ${manual}`;
   if (name === '--help') return console.log(usage);
-  const load = (table: Cases) => (Object.hasOwn(table, name) ? table[name]?.() : undefined);
-  let chosen = (await load(cases)) ?? (await load(aliases));
+  const chosen = Object.hasOwn(cases, name) ? await cases[name]?.() : undefined;
   if (chosen === undefined) return refuse(usage);
   if (args.includes('--help'))
     return commandOf(chosen.flags).name(`npm run ${script} -- ${name}`).outputHelp();
-  if (!accepts(chosen, args)) {
-    const alias = await load(aliases);
-    if (alias !== undefined && accepts(alias, args)) chosen = alias;
-  }
   try {
     await chosen.run(parametersOf(args, chosen.flags) as never);
   } catch (fault) {
     if (!(fault instanceof UsageError)) throw fault;
     refuse(`${name}: ${fault.message}`);
-  }
-}
-
-function accepts({ flags }: Case, args: readonly string[]): boolean {
-  try {
-    parametersOf(args, flags);
-    return true;
-  } catch (fault) {
-    if (fault instanceof UsageError) return false;
-    throw fault;
   }
 }
 

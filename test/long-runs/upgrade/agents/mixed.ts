@@ -1,7 +1,6 @@
 // Moves, deletes and failing checks between an old and a new agent of one cluster.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasTombstones } from '../../../support/built/released.js';
 import type { Entry, Member, MixedCluster } from './mixed-cluster.js';
 
 /** Longer than the interval of a check: a name that returns has done so by then. */
@@ -54,14 +53,11 @@ const cases: Readonly<Record<string, (start: Start) => Promise<void>>> = {
   },
 
   async 'fail, move, recover'(start) {
-    const { cluster, name, host, other } = start;
-    const entry = cluster.expected.get(name) as Entry;
+    const { cluster, name, other } = start;
     const recover = await fail(start);
     await cluster.put(other, name);
     await cluster.agree();
     await recover();
-    // An agent of 0.2.0 does not hear of the move. At the recovery it registers anew, as it does for a client.
-    if (!hasTombstones(cluster.packages[host.version])) cluster.expected.set(name, entry);
   },
 };
 

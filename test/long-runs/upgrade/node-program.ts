@@ -1,0 +1,64 @@
+// The process of one library node of any release. It has no logger, so it reports only by process warnings and events.
+
+import type { Contact, Disgover } from '../../../src/index.js';
+import { exportsOf } from '../../support/built/released.js';
+import { serveCalls } from '../../support/processes/child.js';
+
+type Package = typeof import('../../../src/index.js') &
+  typeof import('../../../arbiters/g-set.js') &
+  typeof import('../../../transports/tcp/index.js');
+
+export interface Start {
+  /** The package that the node runs. */
+  readonly folder: string;
+  readonly seeds: readonly Contact[];
+  /** Whether `data.members` is a grow-only set. */
+  readonly hasSets?: boolean;
+}
+
+let node: Disgover;
+const watched = new Map<string, unknown>();
+const said = { warnings: [] as string[], refusals: [] as string[] };
+process.on('warning', ({ message }) => said.warnings.push(message));
+
+const calls = {
+  async start({ folder, seeds, hasSets }: Start) {
+    const { Disgover, gSet, tcp } = await exportsOf<Package>(folder, [
+      '',
+      '/arbiters/g-set',
+      '/transports/tcp',
+    ]);
+    node = await Disgover.start({
+      transport: tcp({ host: '127.0.0.1' }),
+      ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
+      ...(hasSets && gSet({ path: 'members' })),
+    });
+    node.on('refused', ({ code }) => said.refusals.push(code));
+    return node.contact;
+  },
+
+  async register({ name, data }: { name: string; data: object }) {
+    await node.register({ name, data });
+  },
+
+  async unregister(name: string) {
+    await node.unregister({ name });
+  },
+
+  find: async (name: string) => (await node.find({ name }, { fresh: true }))?.data,
+
+  /** From now on, `watched` has the name's latest data. */
+  watch(name: string) {
+    void (async () => {
+      for await (const contact of node.watch({ name })) watched.set(name, contact?.data);
+    })();
+  },
+
+  watched: (name: string) => watched.get(name),
+  peers: (_: undefined) => node.routing.size,
+  said: (_: undefined) => said,
+};
+
+export type Calls = typeof calls;
+
+serveCalls(calls);
