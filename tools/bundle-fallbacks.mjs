@@ -5,8 +5,7 @@
 // * `k-bucket` is CommonJS, which needs a plugin in Rollup and a banner in an ES module from esbuild. Bundlers are
 //   recognized by the condition `module`. esbuild drops that condition if it is given others, and then resolves just
 //   like the tools that trace files for Node.js. So `load-k-bucket.cjs` decides that case at run time.
-// * Jest before 29.4 does not read `imports`, and looks for `#base64` and `#k-bucket` as it would for any package.
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
@@ -18,7 +17,7 @@ const [dist] = process.argv.slice(2);
 const directory = join(dist, 'fallback');
 
 /** Writes one file, and returns the paths of its sources. */
-async function bundle(specifier, file, format = 'esm') {
+async function bundle(specifier, file) {
   const { output } = await build({
     cwd: root,
     input: fileURLToPath(import.meta.resolve(specifier)),
@@ -27,7 +26,7 @@ async function bundle(specifier, file, format = 'esm') {
     resolve: { mainFields: ['main'] },
     output: {
       file,
-      format,
+      format: 'esm',
       paths: { crypto: 'node:crypto', events: 'node:events' },
       comments: { jsdoc: false },
     },
@@ -40,7 +39,3 @@ writeNotices(directory, [
   ...(await bundle('multiformats/bases/base64', join(directory, 'base64.js'))),
 ]);
 copyFileSync(new URL('load-k-bucket.cjs', import.meta.url), join(directory, 'load-k-bucket.cjs'));
-
-const forOlderJest = join(dist, 'chunks', 'node_modules');
-await bundle('multiformats/bases/base64', join(forOlderJest, '#base64.cjs'), 'cjs');
-writeFileSync(join(forOlderJest, '#k-bucket.cjs'), "module.exports = require('k-bucket');\n");

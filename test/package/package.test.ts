@@ -433,18 +433,30 @@ describe('the package', function () {
     });
   });
 
-  it('is the only package that the Jest settings of the manual transform, with npm and pnpm', () => {
+  it('is the only package that the Jest settings of the manual transform, in the store of each package manager', () => {
     const ignored = new RegExp(JSON.parse(sample('jest-config')).transformIgnorePatterns.join('|'));
-    for (const name of ['disgover', 'ws'])
-      for (const place of [name, `.pnpm/${name}@1.0.0/node_modules/${name}`])
-        expect(ignored.test(`/app/node_modules/${place}/index.js`), place).to.equal(name !== 'disgover');
+    for (const name of ['disgover', 'ws']) {
+      const places = {
+        npm: `node_modules/${name}`,
+        "npm's linked layout": `node_modules/.store/${name}@1.0.0-abc/node_modules/${name}`,
+        pnpm: `node_modules/.pnpm/${name}@1.0.0/node_modules/${name}`,
+        Bun: `node_modules/.bun/${name}@1.0.0/node_modules/${name}`,
+        "Yarn's store": `node_modules/.store/${name}-virtual-abc/package`,
+        "Yarn's Plug'n'Play": `.yarn/cache/${name}-npm-1.0.0-abc.zip/node_modules/${name}`,
+      };
+      for (const [layout, place] of Object.entries(places))
+        expect(ignored.test(`/app/${place}/index.js`), layout).to.equal(name !== 'disgover');
+    }
+    for (const other of ['node_modules/disgover/node_modules/ws/index.js', '.pnp.cjs'])
+      expect(ignored.test(`/app/${other}`), other).to.equal(true);
   });
 
-  it('works in Jest 28, which does not read `imports`', async () => {
-    const project = join(folder, 'older-jest');
-    await install(tarball, project);
-    const tools = ['jest@28', '@babel/preset-env@7', 'babel-plugin-transform-import-meta@2'];
-    await npm(['install', '--ignore-scripts', ...tools], project);
+  it("works in Jest 29, from the store of npm's linked layout", async () => {
+    const project = join(folder, 'linked-jest');
+    await mkdir(project);
+    await writeFile(join(project, 'package.json'), '{ "private": true, "type": "module" }');
+    const tools = ['jest@29', '@babel/preset-env@7', 'babel-plugin-transform-import-meta@2'];
+    await npm(['install', '--ignore-scripts', '--install-strategy=linked', tarball, ...tools], project);
     await writeFile(join(project, 'commonjs.json'), sample('jest-config'));
     const program = `
       import { Disgover } from 'disgover';
