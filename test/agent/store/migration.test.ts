@@ -1,47 +1,34 @@
 // Data directories that the agents of release 0.2.0 left when they were killed. The README of the fixture lists
 // their entries.
 
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { type Agent, startAgentOn } from '../../../src/agent/agent.js';
 import { serveHttp } from '../../../src/agent/http/server.js';
 import { FileStore } from '../../../src/agent/store/file-store.js';
+import { Directory } from '../../../src/cluster/directory/directory.js';
 import { type Contact, idOf } from '../../../src/index.js';
 import { Hub, memory } from '../../../transports/memory/index.js';
 import { withDataFolder } from '../../support/data-folder.js';
-import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
+import { RuntimeAt, storedText, unpack } from '../../support/stored-files.js';
 import { until } from '../../support/until.js';
 
 type Entry = Pick<Contact, 'id' | 'service' | 'data'>;
 type Name = 'north' | 'south';
 
-const fixture = new URL('../../fixtures/released-0.2.0/', import.meta.url);
 const killed: { killedAt: number; listed: Entry[]; acknowledged: string[] } = JSON.parse(
-  readFileSync(new URL('killed.json', fixture), 'utf8'),
+  storedText('0.2.0/killed.json'),
 );
 const ofSouth: readonly string[] = ['moved', 'of-south'].map(idOf);
 const ofNorth = killed.listed.filter(({ id }) => !ofSouth.includes(id));
-
-/** Its clock stands still at a time after the kill. */
-class RuntimeAfterKill extends StallFreeRuntime {
-  seconds = 0;
-
-  override wallClock(): number {
-    return killed.killedAt + 1_000 * this.seconds;
-  }
-}
 
 /** `seconds`: since the kill. A running agent of the name is closed first. */
 type Start = (name: Name, seconds?: number) => Promise<Agent>;
 
 function withFolders(use: (start: Start) => Promise<void>): Promise<void> {
   return withDataFolder(async (folder) => {
-    cpSync(fixture, folder, { recursive: true });
-    for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' }))
-      if (file.endsWith('.gz'))
-        writeFileSync(join(folder, file.slice(0, -3)), gunzipSync(readFileSync(join(folder, file))));
+    for (const name of ['north', 'south']) unpack(`0.2.0/${name}`, join(folder, name));
     const network = new Hub();
     const agents = new Map<Name, Agent>();
     const probe = async ({ tcp }: { tcp?: string }) =>
@@ -50,7 +37,7 @@ function withFolders(use: (start: Start) => Promise<void>): Promise<void> {
       await use(async (name, seconds = 10) => {
         await agents.get(name)?.close();
         agents.delete(name);
-        const runtime = Object.assign(new RuntimeAfterKill(), { seconds });
+        const runtime = new RuntimeAt(killed.killedAt + 1_000 * seconds);
         const seeds = Array.from(agents.values(), ({ node }) => node.contact);
         const agent = await startAgentOn(
           { openStore: FileStore.open, probe, serveHttp },
@@ -146,5 +133,32 @@ describe('a data directory of schema 1, killed while writing', () => {
       expect(hasShop(north)).to.equal(false);
       expect((await ask(north, 'PUT', '/v1/agent/check/pass/service:shop-1')).status).to.equal(200);
       expect(hasShop(north)).to.equal(true);
+    }));
+});
+
+describe('the rows that a DirectoryStore of release 0.2.0 has saved', () => {
+  it('give a directory the registrations of the other member', () =>
+    withDataFolder(async (folder) => {
+      const silent = { debug() {}, info() {}, warn() {}, error() {} };
+      const file = await FileStore.open(
+        unpack('0.2.0/north', folder),
+        new RuntimeAt(killed.killedAt),
+        silent,
+      );
+      try {
+        const directory = new Directory({
+          store: file.directory(idOf('north')),
+          now: () => 0,
+          arbitrate: (incumbent) => incumbent,
+          isHidden: () => false,
+          onChange: () => {},
+        });
+        directory.load();
+        const expected = killed.listed.filter(({ id }) => ofSouth.includes(id));
+        expect(expected).to.have.length(2);
+        for (const { id, data } of expected) expect(directory.find(id)?.contact.data).to.deep.equal(data);
+      } finally {
+        await file.close();
+      }
     }));
 });

@@ -1,25 +1,20 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { configure } from '../../../src/agent/config/configure.js';
 import { checkStart } from '../../../src/agent/config/protections.js';
 import { withAgents } from '../../support/agents.js';
 import { withDataFolder } from '../../support/data-folder.js';
+import { unpack } from '../../support/stored-files.js';
 import { until } from '../../support/until.js';
 import { ask } from '../http/running-agent.js';
-
-const fixture = (name: string, release: string) =>
-  gunzipSync(readFileSync(new URL(`../../fixtures/released-${release}/backup/${name}.gz`, import.meta.url)));
 
 const restored = (
   release: string,
   use: (options: { dataDir: string; control: string }) => Promise<unknown>,
 ) =>
   withDataFolder((dataDir) => {
-    mkdirSync(dataDir);
-    for (const name of ['disgover.db', 'control.db', 'node.key'])
-      writeFileSync(join(dataDir, name), fixture(name, release), { mode: 0o600 });
+    unpack(`${release}/backup`, dataDir);
     return use({ dataDir, control: `sqlite:${join(dataDir, 'control.db')}` });
   });
 
@@ -39,7 +34,7 @@ describe('a backup of release 0.3.0', () => {
 
   it('serves, and says why it cannot decide, if a text of its control log is damaged @slow', () =>
     restored('0.3.0', (options) => {
-      const bytes = fixture('control.db', '0.3.0');
+      const bytes = readFileSync(join(options.dataDir, 'control.db'));
       const text = bytes.toString('latin1').replaceAll('"join"', '"j\xffin"');
       writeFileSync(join(options.dataDir, 'control.db'), text, 'latin1');
       return withAgents(1, options, async ([{ cluster }]) => {
@@ -52,9 +47,7 @@ describe('a backup of release 0.3.0', () => {
 describe('a backup of release 0.6.0', () => {
   it('opens with its registrations, and remembers what protected its agent', () =>
     withDataFolder(async (dataDir) => {
-      mkdirSync(dataDir);
-      for (const name of ['disgover.db', 'node.key', 'protections.json'])
-        writeFileSync(join(dataDir, name), fixture(name, '0.6.0'), { mode: 0o600 });
+      unpack('0.6.0/backup', dataDir);
       const flags = { 'http.listen': '127.0.0.1:0', data_dir: dataDir };
       const unprotected = await configure({ file: undefined, environment: {}, flags });
       const code = await checkStart(unprotected, '/srv/disgover/conf.d').catch(({ code }) => code);

@@ -16,7 +16,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import Database from 'libsql';
 import type { Change, ControlBackend } from '../../../src/control/backends/backend.js';
@@ -27,6 +26,7 @@ import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { needs } from '../../support/needs.js';
 import { linesOf } from '../../support/programs.js';
+import { unpack } from '../../support/stored-files.js';
 import { until } from '../../support/until.js';
 import { put, Reader } from './reader.js';
 
@@ -104,12 +104,7 @@ describe('sqlite', () => {
   });
 
   it('opens the file of a killed controller of release 0.2.0, with its write-ahead log', async () => {
-    for (const name of ['control.db', 'control.db-wal']) {
-      const packed = readFileSync(
-        new URL(`../../fixtures/released-0.2.0/control/${name}.gz`, import.meta.url),
-      );
-      writeFileSync(join(folder, name), gunzipSync(packed));
-    }
+    unpack('0.2.0/control', folder);
     const { entries } = await backend.read('log/');
     expect(entries.map(({ value }) => JSON.parse(value).type)).to.deep.equal(['found', 'lead', 'join']);
   });
