@@ -3,6 +3,9 @@
 import { type Contact, nearest, typeName } from '../../src/plugin.js';
 import { type Path, read } from './field-path.js';
 
+/** The node adds these objects, so they are no mistake of the application. */
+const FILLED_IN = ['transport', 'vectorClock'];
+
 /** Whether two names differ only by their case or a typo. A name that merely begins with the other is a different one. */
 export function isMisspelling(one: string, other: string): boolean {
   return one !== other && nearest(one, [other]) !== undefined && nearest(other, [one]) !== undefined;
@@ -23,7 +26,9 @@ export function nearPaths(contact: Contact, path: Path): Path[] {
       .filter(([other, value]) => isMisspelling(other, key) && !isOneOf(key, other, value))
       .map(([other]) => path.with(i, other));
   });
-  return [['data', ...path], ...shifted, ...misspelled].filter((near) => read(contact, near) !== undefined);
+  return [['data', ...path], ...shifted, ...misspelled].filter(
+    (near) => !FILLED_IN.includes(near[0] as string) && read(contact, near) !== undefined,
+  );
 }
 
 /** Beside sets of `workers`, an ordinary contact may well describe one `worker`. */

@@ -83,6 +83,12 @@ describe('a contact without the field of a rule', () => {
     });
 });
 
+describe('a set that is named like a field which the node adds', () => {
+  it('does not hinder other contacts', () => {
+    expect(register(gSet({ path: 'transport' }), { transport: { type: 'tcp' } })).not.to.throw();
+  });
+});
+
 describe('the functions for arbiters', () => {
   const { arbiter, arbiterDefaults } = vectorClock();
   const misspelled = { arbiter, arbiterDefault: arbiterDefaults };
