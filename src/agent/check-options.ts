@@ -1,34 +1,81 @@
-// Refuses the options of `startAgent` and `agent.reload` that an agent would ignore.
+// Refuses the options of `startAgent` and `agent.reload` that an agent would ignore or misread.
 
-import { badOption, badValue } from '../base/option-checks.js';
+import { limits } from '../base/limits.js';
+import { badOption, checkInteger } from '../base/option-checks.js';
+import { checkOptions, type Kinds } from '../base/option-kinds.js';
 import { checkOptionNames } from '../base/option-names.js';
 import type { AgentOptions } from './agent.js';
+import { checkScopes } from './http/guards/tokens.js';
 import type { HttpOptions } from './http/options.js';
 
-// These are records, so that the compiler notices a missing name.
-const OPTIONS = Object.keys({
-  ...{ node: 1, name: 1, roles: 1, tags: 1, prefer: 1, requires: 1, needs: 1, automatic: 1 },
-  ...{ requireControl: 1, probeMs: 1, compareMs: 1, beaconMs: 1, dataDir: 1, graceMs: 1 },
-  ...{ control: 1, joins: 1, permissions: 1, readers: 1, orders: 1 },
-  ...{ checkNetworks: 1, services: 1, onReload: 1, http: 1, dns: 1 },
-} satisfies Record<keyof AgentOptions, number>);
-const HTTP_OPTIONS = Object.keys({
-  ...{ host: 1, port: 1, tokens: 1, insecure: 1, tls: 1, allowedHosts: 1, allowedOrigins: 1, limits: 1 },
-} satisfies Record<keyof HttpOptions, number>);
+const OPTIONS: Kinds<AgentOptions> = {
+  node: 'object',
+  name: 'string',
+  roles: 'strings',
+  tags: 'object',
+  prefer: 'other',
+  requires: 'other',
+  needs: 'other',
+  automatic: 'boolean',
+  requireControl: 'boolean',
+  probeMs: 'other',
+  compareMs: 'other',
+  beaconMs: 'duration',
+  dataDir: 'string',
+  graceMs: 'other',
+  control: 'string',
+  joins: ['rule', 'manual'],
+  permissions: 'object',
+  readers: 'boolean',
+  orders: 'object',
+  checkNetworks: 'strings',
+  services: 'array',
+  onReload: 'function',
+  http: 'object',
+  dns: 'object',
+};
 
-/** The node, the DNS server and the services check their own options. @throws DisgoverError `ERR_BAD_OPTION`. */
+const HTTP_OPTIONS: Kinds<HttpOptions> = {
+  host: 'string',
+  port: 'other',
+  tokens: 'array',
+  insecure: 'boolean',
+  tls: 'object',
+  allowedHosts: 'strings',
+  allowedOrigins: 'strings',
+  limits: 'object',
+};
+
+/**
+ * The node, the cluster, the DNS server and the services check their own options.
+ * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`, `ERR_BAD_TOKEN`.
+ */
 export function checkAgentOptions(where: string, options: AgentOptions): void {
-  checkOptionNames(where, options, OPTIONS);
-  const { http, dns, joins = 'rule' } = options;
-  checkOptionNames(`${where}: http`, http, HTTP_OPTIONS);
-  for (const token of http.tokens ?? [])
-    checkOptionNames(`${where}: http.tokens`, token, ['token', 'scopes']);
-  for (const address of dns?.alsoAt ?? [])
+  checkOptions(where, options, OPTIONS);
+  const { node, http, dns, control, joins, readers, permissions, orders } = options;
+  if (node === undefined || http === undefined) throw badOption(`${where} needs the options node and http`);
+  // The agent uses these two before the node starts.
+  checkOptions(`${where}: node`, { runtime: node.runtime }, { runtime: 'runtime' });
+  if (node.metrics !== undefined && typeof node.metrics?.increment !== 'function')
+    throw badOption(`${where}: node.metrics must have the function increment`);
+  checkHttp(`${where}: http`, http);
+  for (const address of Array.isArray(dns?.alsoAt) ? dns.alsoAt : [])
     checkOptionNames(`${where}: dns.alsoAt`, address, ['host', 'port']);
-  if (joins !== 'rule' && joins !== 'manual') throw badValue(`${where}: joins`, '"rule" or "manual"', joins);
-  const { control, readers, permissions, orders } = options;
   const needsController =
     joins === 'manual' || readers || Object.keys({ ...permissions, ...orders }).length > 0;
   if (needsController && control === undefined)
     throw badOption(`${where}: only a controller uses joins, readers, permissions and orders: set control`);
+}
+
+function checkHttp(where: string, http: HttpOptions): void {
+  checkOptions(where, http, HTTP_OPTIONS);
+  if (http.port !== undefined) checkInteger(`${where}.port`, http.port, 0, 65_535);
+  const numbers = Object.fromEntries(Object.keys(limits.http).map((name) => [name, 'number'] as const));
+  checkOptions<Record<string, number>>(`${where}.limits`, http.limits ?? {}, numbers);
+  for (const token of http.tokens ?? []) {
+    checkOptions(`${where}.tokens`, token, { token: 'string', scopes: 'strings' });
+    if (token.token === undefined || token.scopes === undefined)
+      throw badOption(`${where}.tokens: each needs a token and scopes`);
+    checkScopes(token.scopes, (i) => `${where}.tokens: scopes[${i}]`);
+  }
 }

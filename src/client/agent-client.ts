@@ -4,7 +4,7 @@ import type { ContactArgument } from '../base/contracts/contact.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { isWholeId } from '../base/id/whole-id.js';
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import type { Twin } from '../cluster/index.js';
 import type { Member } from '../cluster/member.js';
 import type { BootstrapReport } from '../dht/join-report.js';
@@ -25,7 +25,7 @@ import type { AgentChange, Entry, HealthFilter } from './entry.js';
 import type { AgentWarning, Reloaded } from './operations.js';
 import { type CheckResult, type PutOptions, put, type Report } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
-import { warnOfBareName, warnOfContact, warnOfMiss, warnOfTtl } from './warnings.js';
+import { warnOfBareName, warnOfRandomId, warnOfMiss } from './warnings.js';
 import { type WatchOptions, watch } from './watch.js';
 
 export interface FindOptions extends HealthFilter, CallOptions {
@@ -144,7 +144,13 @@ export class AgentClient {
   /** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`. */
   constructor(options: AgentClientOptions | string | URL = {}) {
     const isUrl = typeof options === 'string' || options instanceof URL;
-    if (!isUrl) checkOptionNames('AgentClient', options, ['url', 'token', 'timeoutMs', 'fetch']);
+    if (!isUrl)
+      checkOptions('AgentClient', options, {
+        url: 'other',
+        token: 'other',
+        timeoutMs: 'duration',
+        fetch: 'function',
+      });
     this.#connection = new Connection(isUrl ? { url: String(options) } : options);
   }
 
@@ -215,16 +221,17 @@ export class AgentClient {
       'onRetry',
       'onConnect',
     );
-    warnOfContact(contact, options.onWarning);
-    warnOfTtl(contact, options.onWarning);
-    return Registration.begin(this.#connection, contact, options);
+    const registration = await Registration.begin(this.#connection, contact, options);
+    warnOfRandomId(contact, options.onWarning);
+    return registration;
   }
 
   /** Registers a contact until `deregister`. It outlives this program, and a restart with a data directory. */
   async put(contact: ContactArgument<unknown, string>, options: PutOptions = {}): Promise<Entry> {
     checkCallOptions('put', options, 'check', 'checks', 'standby', 'onWarning');
-    warnOfContact(contact, options.onWarning);
-    return (await put(this.#connection, contact, options)).contact;
+    const registered = await put(this.#connection, contact, options);
+    warnOfRandomId(contact, options.onWarning);
+    return registered.contact;
   }
 
   /**

@@ -84,7 +84,7 @@ export interface PutOptions extends CallOptions {
   readonly checks?: readonly Check[] | undefined;
   /** The contact is listed only while no other agent has a healthy one of its id. */
   readonly standby?: boolean | undefined;
-  /** Gets a probable mistake in the contact, such as an address outside `data`. By default the process warns once. */
+  /** Gets a probable mistake in the contact, such as its name in another field. By default the process warns once. */
   readonly onWarning?: ((warning: DisgoverError) => void) | undefined;
 }
 

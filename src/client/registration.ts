@@ -1,6 +1,7 @@
 // A registration that lasts as long as the program: the agent grants a lease, and this file renews it.
 
 import type { ContactArgument } from '../base/contracts/contact.js';
+import { badValue } from '../base/option-checks.js';
 import { onAbort } from '../base/runtime/abort.js';
 import { AgentError, isSuperseded, isTransient } from './agent-error.js';
 import type { Connection } from './connection.js';
@@ -43,6 +44,9 @@ export class Registration {
     input: ContactArgument<unknown, string>,
     given: RegisterOptions,
   ): Promise<Registration> {
+    // The lease replaces the contact's `ttl`, so the agent could not refuse an invalid one.
+    if (typeof (input.ttl ?? 0) !== 'number')
+      throw badValue('ttl', 'a number of seconds', input.ttl, 'BAD_TTL');
     // As in the HTTP interface, `ttl`, `check` and `checks` may be fields of the contact. They set the
     // renewal interval.
     const options = {

@@ -85,6 +85,11 @@ export function checkJoin(options: JoinOptions<never>): void {
   if (compareMs !== undefined) checkInteger('joinCluster: compareMs', compareMs, 1_000, 3_600_000);
   if (store !== undefined && !STORE.every((name) => typeof Object(store)[name] === 'function'))
     refuse(`store must have the functions ${STORE.join(', ')}`, store);
+  if (options.control !== undefined && typeof Object(options.control).start !== 'function')
+    throw new DisgoverError(
+      'BAD_OPTION',
+      `joinCluster: control must come from controller(), got ${typeName(options.control)}`,
+    );
   if (restore !== undefined && typeof restore !== 'function') refuse('restore must be a function', restore);
   if (typeName(tags) !== 'object') refuse('tags must be an object', tags);
   for (const [name, value] of Object.entries(tags))

@@ -3,7 +3,7 @@
 import type { Contact } from '../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { abortable } from '../base/runtime/abort.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
@@ -78,9 +78,9 @@ export class ClusterObserver implements Extension {
 
   /** Like `cluster.list()`. */
   list(options: { readonly where?: (contact: Contact) => boolean } = {}): readonly Contact[] {
-    checkOptionNames('observer.list', options, ['where']);
+    checkOptions('observer.list', options, { where: 'function' });
     const contacts = this.#list.contacts();
-    return typeof options?.where === 'function' ? contacts.filter(options.where) : contacts;
+    return options.where ? contacts.filter(options.where) : contacts;
   }
 
   /** Like `cluster.unhealthy()`. */
@@ -161,7 +161,7 @@ export async function observeCluster(
   node: Disgover,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<ClusterObserver | undefined> {
-  checkOptionNames('observeCluster', options, ['signal']);
+  checkOptions('observeCluster', options, { signal: 'signal' });
   const { signal } = options;
   checkNode('observeCluster', node);
   signal?.throwIfAborted();

@@ -1,9 +1,9 @@
 // A controller publishes the log's decisions to all members, and decides on admissions while it leads.
 
 import { warn } from '#platform';
-import { asDisgoverError, DisgoverError, detailOf, quote, shown } from '../base/errors.js';
+import { asDisgoverError, DisgoverError, detailOf, quote } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import type { Authority, AuthorityHost, JoinRequest, Standing } from '../cluster/control/authority.js';
@@ -80,12 +80,13 @@ const MAX_FORBIDDEN = 1_000;
 
 /** Creates a controller for the option `control` of `joinCluster`. The store is closed with the node. */
 export function controller(store: ControlBackend, options: ControllerOptions = {}): Controller {
-  checkOptionNames('controller', options, ['admit', 'permissions', 'orders', 'readers', 'onFault']);
-  if (typeof (options.readers ?? false) !== 'boolean')
-    throw new DisgoverError(
-      'BAD_OPTION',
-      `controller: readers must be true or false, got ${shown(options.readers)}`,
-    );
+  checkOptions('controller', options, {
+    admit: 'function',
+    permissions: 'other',
+    orders: 'other',
+    readers: 'boolean',
+    onFault: 'function',
+  });
   checkPermissions(options.permissions);
   checkSizes(options.orders);
   return new StoredController(store, options);
@@ -187,7 +188,7 @@ class StoredController implements Controller {
     if (this.#isDenied(node)) return { standing: 'refused' };
     try {
       const isKnown = approved.has(node) || isCertified(leader?.key, node, certificate);
-      const verdict = isKnown || ((await this.#options.admit?.(request)) ?? true);
+      const verdict = isKnown || !this.isSelective || (await this.#options.admit?.(request));
       if (verdict === 'guest' && !this.#hasLost(node, admitted)) return { standing: 'guest' };
       return verdict === true || verdict === 'guest' ? await this.#letIn(request) : { standing: 'refused' };
     } catch (error) {

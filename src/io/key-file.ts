@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { DisgoverError, quote } from '../base/errors.js';
 import { Identity } from '../base/identity/identity.js';
 import { limits } from '../base/limits.js';
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { decodeText } from './files/decode-text.js';
 import { isMountedSecret } from './files/mounted-secret.js';
 import { CUT_OFF, hasIncompleteBlock, pemOf } from './files/pem.js';
@@ -148,7 +148,7 @@ function secretOf(text: string, where: string): Uint8Array {
 }
 
 async function read(path: string, options: KeyFileOptions): Promise<Uint8Array> {
-  checkOptionNames('disgover/key-file', options, ['onWarning']);
+  checkOptions('disgover/key-file', options, { onWarning: 'function' });
   const { onWarning } = options;
   const bytes = await readSecretFile(path, 'KEY_FILE_UNREADABLE', limits.keyFileBytes, 'BAD_KEY');
   const { mode } = await stat(path).catch(() => ({ mode: OWNER_ALONE }));

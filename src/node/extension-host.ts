@@ -1,5 +1,6 @@
 // The interface through which an attached extension uses its node.
 
+import { checkDuration, checkSignal, checkType } from '../base/call-options.js';
 import type { Contact } from '../base/contracts/contact.js';
 import type {
   AskOptions,
@@ -64,8 +65,11 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     bytes: Uint8Array | undefined,
     how: AskOptions = {},
   ): Promise<Uint8Array | undefined> {
-    checkOptionNames('ask', how, ['signal', 'timeoutMs', 'anew', 'visit']);
+    checkSignal('ask', how, ['signal', 'timeoutMs', 'anew', 'visit']);
     const { signal, timeoutMs, anew = false, visit = false } = how;
+    checkDuration('timeoutMs', timeoutMs, 0);
+    checkType('anew', anew, 'boolean');
+    checkType('visit', visit, 'boolean');
     const { tag } = this.#extension;
     if (bytes !== undefined && bytes.length > limits.partsBytes)
       throw new DisgoverError('BAD_OPTION', `${bytes.length} B > ${limits.partsBytes} B for one message`);
@@ -96,6 +100,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   gone(contact: Contact, how: { readonly isSilent?: boolean } = {}): void {
     checkOptionNames('gone', how, ['isSilent']);
     const { isSilent = false } = how;
+    checkType('isSilent', isSilent, 'boolean');
     const { routing, contacts, liveness, majority, options } = this.#engine;
     const node = EncodedContact.from(contact);
     const counts =

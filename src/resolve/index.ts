@@ -2,7 +2,7 @@
 
 import { type CallOptions, checkCall } from '../base/call-options.js';
 import type { Runtime } from '../base/contracts/runtime.js';
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { abortable } from '../base/runtime/abort.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import { type ConnectOptions, connect, deferredSocket, type NodeSocket } from './connect.js';
@@ -69,7 +69,7 @@ export interface Resolver {
 
 /** A resolver keeps no program running. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function resolver(directory: Directory, options: ResolverOptions = {}): Resolver {
-  checkOptionNames('resolver', options, ['prefer', 'runtime']);
+  checkOptions('resolver', options, { prefer: 'other', runtime: 'runtime' });
   const prefer = options.prefer === undefined ? undefined : checkPrefer(options.prefer);
   const pools = new Pools(directory, options.runtime ?? new SystemRuntime(), prefer);
   return {

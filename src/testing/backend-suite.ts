@@ -1,6 +1,6 @@
 // The compliance suite for back ends of the control plane. It imports no test runner and no back end.
 
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { type CreateBackend, type Facts, Fixture } from './backend-suite/fixture.js';
 import { keyFacts } from './backend-suite/key-facts.js';
 import { leaseFacts } from './backend-suite/lease-facts.js';
@@ -19,7 +19,7 @@ export function backendSuite(
   create: CreateBackend,
   options: { readonly name?: string } = {},
 ): void {
-  checkOptionNames('backendSuite', options, ['name']);
+  checkOptions('backendSuite', options, { name: 'string' });
   const { name = 'a back end' } = options;
   const groups: Record<string, Facts> = {
     'its keys': keyFacts,

@@ -4,7 +4,7 @@ import type { MemoryAddress as Address, Attach, MemoryNetwork } from '../base/co
 import type { Timer } from '../base/contracts/runtime.js';
 import { shown } from '../base/errors.js';
 import { badOption } from '../base/option-checks.js';
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { type HostTraffic, SimulatedHost } from './host.js';
 import { type DrawLatency, type Latency, latencyOf } from './latency.js';
 import { PausableProcess, type SimulatedProcess } from './process.js';
@@ -72,13 +72,13 @@ export class SimulatedNetwork implements MemoryNetwork {
   #atClosedPort: DialFailure = 'refused';
 
   constructor(runtime: VirtualRuntime, options: SimulatedNetworkOptions = {}) {
-    checkOptionNames('SimulatedNetwork', options, [
-      'latencyMs',
-      'loss',
-      'cuts',
-      'closedPorts',
-      'idleTimeoutMs',
-    ]);
+    checkOptions('SimulatedNetwork', options, {
+      latencyMs: 'other',
+      loss: 'number',
+      cuts: 'other',
+      closedPorts: 'other',
+      idleTimeoutMs: 'other',
+    });
     const {
       latencyMs = 10,
       loss = 0,
@@ -194,7 +194,7 @@ export class SimulatedNetwork implements MemoryNetwork {
    * With `silent`, the whole machine has gone: its peers are told nothing, and their dials get no answer.
    */
   crash(host: string, options: { readonly silent?: boolean } = {}): void {
-    checkOptionNames('crash', options, ['silent']);
+    checkOptions('crash', options, { silent: 'boolean' });
     const { silent = false } = options;
     const gone = this.#host(host);
     gone.isSilent = silent;

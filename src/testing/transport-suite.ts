@@ -1,5 +1,5 @@
 // The compliance suite for transports. It imports no test runner.
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { registerSuite, type TestRunner } from './suite.js';
 import { closeFacts } from './transport-suite/close-facts.js';
 import { type CreateTransport, type Facts, Fixture, NotDeclared } from './transport-suite/fixture.js';
@@ -29,7 +29,7 @@ export function transportSuite(
   create: CreateTransport,
   options: TransportSuiteOptions = {},
 ): void {
-  checkOptionNames('transportSuite', options, ['name', 'listener', 'waitMs']);
+  checkOptions('transportSuite', options, { name: 'string', listener: 'function', waitMs: 'duration' });
   const { name = 'a transport', listener = create, waitMs = 1_500 } = options;
   const groups: Record<string, Facts> = {
     'listening and dialling': transportFacts,

@@ -2,7 +2,7 @@
 
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
 import { checkInteger } from '../base/option-checks.js';
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { SeededRandom } from './seeded-random.js';
 import { TimerHeap } from './timer-heap.js';
 
@@ -46,7 +46,7 @@ export class VirtualRuntime implements Runtime {
 
   /** @throws DisgoverError `ERR_BAD_OPTION` */
   constructor(options: VirtualRuntimeOptions = {}) {
-    checkOptionNames('VirtualRuntime', options, ['seed', 'epochMs']);
+    checkOptions('VirtualRuntime', options, { seed: 'other', epochMs: 'number' });
     const { seed = 1, epochMs = 1_767_225_600_000 } = options;
     checkInteger('seed', seed, 0, Number.MAX_SAFE_INTEGER);
     this.seed = seed;
@@ -112,7 +112,7 @@ export class VirtualRuntime implements Runtime {
    * is left while the promise is pending, or after `maxMs`.
    */
   async run<T>(task: PromiseLike<T> | (() => T | PromiseLike<T>), options: RunOptions = {}): Promise<T> {
-    checkOptionNames('VirtualRuntime.run', options, ['maxMs']);
+    checkOptions('VirtualRuntime.run', options, { maxMs: 'number' });
     const { maxMs = 3_600_000 } = options;
     const startMs = this.#now;
     let isSettled = false;

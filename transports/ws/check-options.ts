@@ -72,6 +72,9 @@ export function checkOptions(options: WsOptions): CheckedOptions {
     origins: checkOrigins(origins),
     server: checkServer(options.server, options),
     // A shared server has its own certificate, if any.
-    tls: tls && checkTls('ws', tls, { listens: checked.listen && options.server === undefined }),
+    tls:
+      tls === undefined
+        ? undefined
+        : checkTls('ws', tls, { listens: checked.listen && options.server === undefined }),
   };
 }

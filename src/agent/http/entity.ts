@@ -26,6 +26,7 @@ export function readEntity(body: Readonly<Record<string, unknown>>, id?: Contact
   for (const name of Object.keys(body)) checkName(name);
   const { id: givenId, name, ttl, check, checks, standby, transport: _, ...fields } = body;
   const contact: Record<string, unknown> = fields;
+  if ((name ?? givenId ?? id) === undefined) checkNoNameIsMeant(fields);
   if (standby !== undefined && typeof standby !== 'boolean')
     throw new DisgoverError('BAD_FIELD', `standby must be true or false, got ${shown(standby)}`);
   // A client may send back what it has read.
@@ -60,4 +61,16 @@ function checkName(name: string): void {
     plain.startsWith('ttl') ||
     /^(?:servi?ces?|serivce|lease|t+l+|nam|nmae|dat|dta|daat)$/.test(plain);
   if (isSlip) throw new DisgoverError('UNKNOWN_FIELD', unknownName('field', name, FIELDS));
+}
+
+/** With a misspelled `name`, the entity would get a random id. */
+function checkNoNameIsMeant(fields: Readonly<Record<string, unknown>>): void {
+  const field = Object.keys(fields).find(
+    (one) => typeof fields[one] === 'string' && /^n[ame]{2,4}s?$/i.test(one),
+  );
+  if (field !== undefined)
+    throw new DisgoverError(
+      'UNKNOWN_FIELD',
+      `a contact has the field ${quote(field)}, but no name or id: set name`,
+    );
 }

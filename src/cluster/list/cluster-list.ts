@@ -4,7 +4,7 @@ import type { Contact } from '../../base/contracts/contact.js';
 import type { NodeExtensionHost, Staleness } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
-import { checkOptionNames } from '../../base/option-names.js';
+import { checkOptions } from '../../base/option-kinds.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { ControlView } from '../control/control-view.js';
@@ -262,7 +262,7 @@ export class ClusterList {
   }
 
   watch(options: WatchOptions): AsyncIterableIterator<ClusterChange, undefined> {
-    checkOptionNames('watch', options, ['after', 'signal', 'health']);
+    checkOptions('watch', options, { after: 'number', signal: 'signal', health: 'boolean' });
     const { health = false } = options;
     const all = (): ClusterChange => {
       const orders = this.orders.all;

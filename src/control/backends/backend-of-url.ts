@@ -1,6 +1,7 @@
 // Creates a store from a URL, for command lines and configuration files.
 
 import { DisgoverError, quote, typeName } from '../../base/errors.js';
+import { checkOptions } from '../../base/option-kinds.js';
 import type { ControlBackend } from './backend.js';
 import { etcd } from './etcd.js';
 import type { EtcdOptions } from './etcd-options.js';
@@ -14,6 +15,7 @@ import { etcdOptionsOf, withoutPassword } from './store-url.js';
  * @throws DisgoverError `ERR_BAD_URL`, and the errors of `etcd`.
  */
 export function backendOfUrl(url: string, options: Pick<EtcdOptions, 'runtime'> = {}): ControlBackend {
+  checkOptions('backendOfUrl', options, { runtime: 'runtime' });
   const [, file] = /^sqlite:(.+)$/.exec(url) ?? [];
   if (file !== undefined) return sqlite(file, options);
   const ofUrl = typeof url === 'string' ? etcdOptionsOf(url) : undefined;

@@ -11,7 +11,7 @@ import { reasonOf } from '../../io/files/read-file.js';
 import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 import type { EtcdOptions } from './etcd-options.js';
 
-export const CREDENTIALS = ['user', 'password', 'passwordFile', 'caFile', 'certFile', 'keyFile'] as const;
+const CREDENTIALS = ['user', 'password', 'passwordFile', 'caFile', 'certFile', 'keyFile'] as const;
 type Given = Partial<Record<(typeof CREDENTIALS)[number], string>>;
 
 export class EtcdCredentials {

@@ -1,12 +1,12 @@
 // The store of the control plane in etcd 3.4 or later. It works while a majority of the servers runs.
 
 import { DisgoverError, quote, shown } from '../../base/errors.js';
-import { checkOptionNames } from '../../base/option-names.js';
+import { checkOptions } from '../../base/option-kinds.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { Change, Commit, ControlBackend, Lease, Reading, Revision } from './backend.js';
 import { checkCommit } from './check-commit.js';
 import { EtcdCommits } from './etcd-commits.js';
-import { CREDENTIALS, EtcdCredentials } from './etcd-credentials.js';
+import { EtcdCredentials } from './etcd-credentials.js';
 import { EtcdRefusal, NOT_FOUND } from './etcd-errors.js';
 import { EtcdGateway } from './etcd-gateway.js';
 import { EtcdKeys, encode } from './etcd-keys.js';
@@ -16,14 +16,22 @@ import { EtcdServer } from './etcd-server.js';
 import { EtcdWatch } from './etcd-watch.js';
 import { withoutPassword } from './store-url.js';
 
-const OPTIONS = ['endpoints', 'prefix', ...CREDENTIALS, 'runtime'] satisfies (keyof EtcdOptions)[];
-
 /**
  * Checks the files at once, and connects at the first call.
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_URL`, `ERR_KEY_FILE_UNREADABLE`, `ERR_TLS_KEY_MISMATCH`.
  */
 export function etcd(options: EtcdOptions): ControlBackend {
-  checkOptionNames('etcd', options, OPTIONS);
+  checkOptions('etcd', options, {
+    endpoints: 'other',
+    prefix: 'string',
+    user: 'other',
+    password: 'other',
+    passwordFile: 'other',
+    caFile: 'other',
+    certFile: 'other',
+    keyFile: 'other',
+    runtime: 'runtime',
+  });
   const { endpoints, prefix = 'disgover', runtime = new SystemRuntime() } = options;
   if (!Array.isArray(endpoints) || endpoints.length === 0)
     throw new DisgoverError('BAD_OPTION', 'etcd: endpoints must be an array of at least one URL');

@@ -2,7 +2,7 @@
 
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote, shown } from '../../base/errors.js';
-import { checkOptionNames } from '../../base/option-names.js';
+import { checkOptions } from '../../base/option-kinds.js';
 import { AbortScope, onAbort } from '../../base/runtime/abort.js';
 import { firstEvent } from '../../base/runtime/first-event.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -31,7 +31,7 @@ export interface SqliteOptions {
  *   file cannot be used.
  */
 export function sqlite(file: string, options: SqliteOptions = {}): ControlBackend {
-  checkOptionNames('sqlite', options, ['runtime']);
+  checkOptions('sqlite', options, { runtime: 'runtime' });
   if (typeof file !== 'string' || file === '')
     throw new DisgoverError('BAD_OPTION', `sqlite: the file must be a path, got ${shown(file)}`);
   return new SqliteBackend(file, options.runtime ?? new SystemRuntime());

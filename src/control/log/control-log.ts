@@ -6,7 +6,7 @@ import { base64Of } from '../../base/id/base64.js';
 import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { checkInteger } from '../../base/option-checks.js';
-import { checkOptionNames } from '../../base/option-names.js';
+import { checkOptions } from '../../base/option-kinds.js';
 import { AbortScope } from '../../base/runtime/abort.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -47,15 +47,6 @@ export interface ControlLogOptions {
   /** While it returns false, this controller resigns and does not run for leader. */
   readonly mayLead?: () => boolean;
 }
-
-const OPTIONS = [
-  'node',
-  'runtime',
-  'onFault',
-  'settings',
-  'check',
-  'mayLead',
-] satisfies (keyof ControlLogOptions)[];
 
 export class ControlLog {
   readonly #backend: ControlBackend;
@@ -100,7 +91,14 @@ export class ControlLog {
    * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_ID`.
    */
   static async open(backend: ControlBackend, options: ControlLogOptions): Promise<ControlLog> {
-    checkOptionNames('ControlLog.open', options, OPTIONS);
+    checkOptions('ControlLog.open', options, {
+      node: 'other',
+      runtime: 'runtime',
+      onFault: 'function',
+      settings: 'function',
+      check: 'function',
+      mayLead: 'function',
+    });
     parseContactId(options.node);
     const log = new ControlLog(backend, options);
     log.#running = Promise.all([log.#follower.follow(), log.#runHeartbeats()]);
@@ -263,7 +261,7 @@ export class ControlLog {
    * an error.
    */
   watch(options: ReadLogOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    checkOptionNames('ControlLog.watch', options, ['after', 'signal']);
+    checkOptions('ControlLog.watch', options, { after: 'number', signal: 'signal' });
     return this.#follower.read(options);
   }
 

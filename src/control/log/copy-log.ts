@@ -2,7 +2,7 @@
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
-import { checkOptionNames } from '../../base/option-names.js';
+import { checkOptions } from '../../base/option-kinds.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
@@ -27,7 +27,7 @@ export async function copyLog(
   to: ControlBackend,
   options: { readonly runtime?: Runtime } = {},
 ): Promise<number> {
-  checkOptionNames('copyLog', options, ['runtime']);
+  checkOptions('copyLog', options, { runtime: 'runtime' });
   const { runtime = new SystemRuntime() } = options;
   const giveUpAt = runtime.now() + LED_MS;
   let replica = await read(from);

@@ -64,6 +64,8 @@ export function resolveKubernetesOptions(source: string | KubernetesOptions): Re
   if (typeof notReady !== 'boolean') throw bad('notReady must be true or false');
   if (server !== undefined && !(URL.canParse(server) && /^https?:$/.test(new URL(server).protocol)))
     throw bad('server must be a URL of http or https');
+  for (const name of ['kubeconfig', 'context'] as const)
+    if (given[name] !== undefined && typeof given[name] !== 'string') throw bad(`${name} must be a string`);
   if (server !== undefined && kubeconfig !== undefined)
     throw bad('give a server or a kubeconfig, and not both');
   if (context !== undefined && kubeconfig === undefined) throw bad('a context needs a kubeconfig');

@@ -2,7 +2,7 @@
 
 import type { BootstrapSource, Seed } from '../../base/contracts/bootstrap-source.js';
 import { checkNotEmpty, DisgoverError, quote } from '../../base/errors.js';
-import { checkOptionNames } from '../../base/option-names.js';
+import { checkOptions } from '../../base/option-kinds.js';
 import { jittered } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { decodeText } from '../../io/files/decode-text.js';
@@ -27,7 +27,6 @@ export interface RegistryOptions {
   readonly caFile?: string;
 }
 
-const OPTION_NAMES = ['url', 'intervalMs', 'timeoutMs', 'tokenFile', 'caFile'];
 /** Enough for 300 contacts of the largest size, or thousands of usual ones. */
 const MAX_BYTES = 1_048_576;
 const JITTER_SHARE = 0.1;
@@ -41,7 +40,13 @@ const EMPTY_HINT = 'the registry returned an empty list: check its path, and tha
  */
 export function registry(source: string | RegistryOptions): BootstrapSource {
   const given = typeof source === 'string' ? { url: source } : source;
-  checkOptionNames('registry', given, OPTION_NAMES);
+  checkOptions('registry', given, {
+    url: 'other',
+    intervalMs: 'other',
+    timeoutMs: 'other',
+    tokenFile: 'string',
+    caFile: 'string',
+  });
   const { intervalMs = 10_000, timeoutMs = 5_000 } = given;
   const url = checkUrl(given.url);
   checkNotEmpty('BAD_SOURCE', 'registry: tokenFile', given.tokenFile);

@@ -1,6 +1,6 @@
 // Runs a scenario: forms the network, plays the workload and the faults, and summarises the result.
 
-import { checkOptionNames } from '../../base/option-names.js';
+import { checkOptions } from '../../base/option-kinds.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { MAX_RUN_MS } from '../check.js';
@@ -48,7 +48,7 @@ export async function runScenario(
   scenario: Scenario,
   options: RunScenarioOptions = {},
 ): Promise<ScenarioResult> {
-  checkOptionNames('runScenario', options, ['onProgress', 'signal']);
+  checkOptions('runScenario', options, { onProgress: 'function', signal: 'signal' });
   const { onProgress = () => {}, signal } = options;
   const resolved = resolveScenario(scenario);
   signal?.throwIfAborted();

@@ -52,16 +52,20 @@ function checkToken(token: Token, where: string): Token {
     refuse(`a token needs at least ${MIN_CHARACTERS} visible ASCII characters`);
   if (token.scopes.length === 0)
     refuse('the token needs scopes after it: read, write, register:web-*, admin');
-  for (const [i, scope] of token.scopes.entries()) {
+  checkScopes(token.scopes, (i) => `${where}: word ${i + 2}`);
+  return token;
+}
+
+/** The message gives a scope's place and not its text, which may be a token. @throws DisgoverError `ERR_BAD_TOKEN`. */
+export function checkScopes(scopes: readonly string[], placeOf: (index: number) => string): void {
+  for (const [i, scope] of scopes.entries()) {
     if (/^register:[^*]+\*?$|^register:\*$/.test(scope)) continue;
     if ((NAMED as readonly string[]).includes(scope)) continue;
     const meant = nearest(scope, NAMED);
     const hint = meant === undefined ? '' : ` (did you mean ${quote(meant)}?)`;
-    refuse(
-      `word ${i + 2} is an unknown scope${hint}; known: ${NAMED.join(', ')}, register:NAME, register:PREFIX*`,
-    );
+    const known = `${NAMED.join(', ')}, register:NAME, register:PREFIX*`;
+    throw new DisgoverError('BAD_TOKEN', `${placeOf(i)} is an unknown scope${hint}; known: ${known}`);
   }
-  return token;
 }
 
 type Named = { readonly id?: unknown; readonly service?: unknown };
