@@ -25,7 +25,7 @@ import type { AgentChange, Entry, HealthFilter } from './entry.js';
 import type { AgentWarning, Reloaded } from './operations.js';
 import { type CheckResult, type PutOptions, put, type Report } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
-import { warnOfBareName, warnOfRandomId, warnOfMiss } from './warnings.js';
+import { warnOfBareName, warnOfMiss, warnOfRandomId } from './warnings.js';
 import { type WatchOptions, watch } from './watch.js';
 
 export interface FindOptions extends HealthFilter, CallOptions {

@@ -3,8 +3,9 @@
 // In TOML, a key belongs to the last `[table]` above it. Most tables refuse keys that they do not know, but those such as
 // `[tags]` take any. So `secret_file = "…"` at the end of a file would become a tag, and protect nothing.
 
+import { badOption } from '../../base/option-checks.js';
 import { keyNames } from './keys.js';
-import { textOfPlace } from './problem.js';
+import type { Problem } from './problem.js';
 import { checkKeys, serviceKeys } from './services.js';
 
 const FREE_FORM =
@@ -14,8 +15,8 @@ const OF_DATA = ['address', 'url', 'port', 'weight', 'tags', 'meta', 'locality']
 /** Too common as the name of a label. */
 const USUAL_LABELS = ['name', 'id'];
 
-/** A note for each misplaced key. `lines` has the line of each value by its path. */
-export function misplacedKeys(file: string, text: string, lines: ReadonlyMap<string, number>): string[] {
+/** A problem for each misplaced key. `lines` has the line of each value by its path. */
+export function misplacedKeys(file: string, text: string, lines: ReadonlyMap<string, number>): Problem[] {
   const texts = text.split('\n');
   return [...lines].flatMap(([path, line]) => {
     const [, table, key = ''] = FREE_FORM.exec(path.replace(/\[\d+\]/g, '')) ?? [];
@@ -24,7 +25,8 @@ export function misplacedKeys(file: string, text: string, lines: ReadonlyMap<str
     const home = table !== undefined && isBare ? homeOf(key, table) : undefined;
     if (home === undefined) return [];
     const advice = `move it ${home}, or write "${key}" in quotes if it belongs here`;
-    return `${textOfPlace({ name: '', file, line })}: ${key} has no effect as a setting, because it is below [${table}]: ${advice}`;
+    const fault = badOption(`${key} has no effect as a setting, because it is below [${table}]: ${advice}`);
+    return { fault, place: { name: '', file, line } };
   });
 }
 

@@ -1,7 +1,7 @@
 // Reads the settings from the files, the environment variables and the flags. Later ones override earlier
 // ones. Problems are collected, not thrown.
 
-import { DisgoverError, detailOf, quote, typeName } from '../../base/errors.js';
+import { DisgoverError, detailOf, typeName } from '../../base/errors.js';
 import { nearest } from '../../base/option-names.js';
 import { backendOfUrl } from '../../control/backends/backend-of-url.js';
 import { resolvePaths } from '../../control/backends/store-url.js';
@@ -75,7 +75,7 @@ class Reader implements ReadSettings {
     for (const { fault, line } of faults)
       this.problems.push({ fault, place: { name: '', file: path, line } });
     const lines = linesOfToml(readable);
-    this.notes.push(...misplacedKeys(path, readable, lines));
+    this.problems.push(...misplacedKeys(path, readable, lines));
     const placeOf = (name: string): Place => {
       const line = lines.get(name) ?? lines.get(name.replace(/\[.*/, ''));
       return { name, file: path, ...(line !== undefined && { line }) };
@@ -217,10 +217,11 @@ class Reader implements ReadSettings {
     for (const variable of Object.keys(environment)) {
       const name = variable.slice(PREFIX.length);
       if (!variable.startsWith(PREFIX) || known.includes(name)) continue;
-      // Kubernetes and other programs also use this prefix, so only likely misspellings are reported.
-      const meant = nearest(name, known);
-      if (meant !== undefined)
-        this.notes.push(`UNKNOWN_OPTION: ${quote(variable)} (did you mean ${quote(PREFIX + meant)})`);
+      // Kubernetes and other programs also use this prefix, so only likely misspellings are refused.
+      const meant = OF_KUBERNETES.test(variable) ? undefined : nearest(name, known);
+      if (meant === undefined || environment[variable] === undefined) continue;
+      const detail = `unknown variable ${variable} (did you mean ${PREFIX}${meant}?): rename or unset it`;
+      this.problems.push({ fault: new DisgoverError('BAD_ENV', detail), place: { name: variable } });
     }
   }
 }
@@ -249,6 +250,9 @@ const otherVariables = [
   'DISGOVER_TOKEN',
   ...['CA', 'CERT', 'KEY'].map((name) => `DISGOVER_AGENT_${name}`),
 ];
+
+/** Kubernetes sets these for each Service whose name begins with `disgover`. */
+const OF_KUBERNETES = /_(?:PORT(?:_\w+)?|SERVICE_HOST)$/;
 
 /** The single values with their names. `undefined` if the key needs a table and `value` is none. */
 function partsOf(

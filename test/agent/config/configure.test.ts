@@ -420,17 +420,23 @@ describe('configure', () => {
     ]);
   });
 
-  it('only warns of an unknown variable, a repeated seed and a readable secret file', async () => {
+  it('refuses a misspelled variable', async () => {
+    const { message } = await expectCode(
+      read('expect = 1', { environment: { DISGOVER_SECRT: 'x' } }),
+      'ERR_BAD_ENV',
+    );
+    expect(message).to.include('did you mean DISGOVER_SECRET?');
+  });
+
+  it('ignores the variables of Kubernetes, and only warns of a repeated seed and a readable secret file', async () => {
     const environment = {
-      DISGOVER_SEDS: 'x',
+      DISGOVER_AGENT_PORT: 'tcp://10.0.0.1:80',
       DISGOVER_SERVICE_HOST: '10.0.0.1',
       DISGOVER_PORT: 'tcp://10.0.0.1:80',
     };
     const toml = 'seeds = ["127.0.0.1:1", "127.0.0.1:1"]\nsecret_file = "secret"';
     const { notes, options } = await read(toml, { environment });
-    expect(notes.join('\n')).to.match(
-      /^UNKNOWN_OPTION: "DISGOVER_SEDS" \(did you mean "DISGOVER_SEEDS"\)\nseeds: 127\.0\.0\.1:1 is listed twice\nKEY_FILE_PERMISSIONS: .*$/,
-    );
+    expect(notes.join('\n')).to.match(/^seeds: 127\.0\.0\.1:1 is listed twice\nKEY_FILE_PERMISSIONS: .*$/);
     expect(options.node.secret).to.have.lengthOf(1);
   });
 
