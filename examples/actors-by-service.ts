@@ -35,8 +35,8 @@ class Directory {
 }
 
 const options = { group: 'actors', ...gSet({ path: 'actors', leases: true }) };
-const first = await Disgover.start({ transport: tcp(), strict: true, ...options });
-const join = () => Disgover.start({ transport: tcp(), strict: true, seeds: [first.contact], ...options });
+const first = await Disgover.start({ transport: tcp(), ...options });
+const join = () => Disgover.start({ transport: tcp(), seeds: [first.contact], ...options });
 const [monday, tuesday, client] = [await join(), await join(), await join()];
 
 await Promise.all([

@@ -34,8 +34,8 @@ function mergeWorkers(incumbent: Contact<Pool> | undefined, candidate: Contact<P
 const arbiter = withSets(mergeWorkers, ({ data }: Contact<Pool>) => data?.workers !== undefined);
 // A node warns when it meets a peer with another arbiter name.
 const options = { ...latest, arbiter, arbiterName: 'workers', group: 'workers' };
-const first = await Disgover.start({ transport: tcp(), strict: true, ...options });
-const join = () => Disgover.start({ transport: tcp(), strict: true, seeds: [first.contact], ...options });
+const first = await Disgover.start({ transport: tcp(), ...options });
+const join = () => Disgover.start({ transport: tcp(), seeds: [first.contact], ...options });
 const [left, right, client] = [await join(), await join(), await join()];
 
 const id = idOf('thumbnails');

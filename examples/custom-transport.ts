@@ -54,8 +54,8 @@ export function lines(): Transport {
     },
   };
 }
-const first = await Disgover.start({ transport: lines(), strict: true });
-const second = await Disgover.start({ transport: lines(), strict: true, seeds: [first.contact] });
+const first = await Disgover.start({ transport: lines() });
+const second = await Disgover.start({ transport: lines(), seeds: [first.contact] });
 await first.register({ id: idOf('printer'), data: { room: 12 } });
 console.log((await second.find(idOf('printer')))?.data);
 await Promise.all([first.close(), second.close()]);

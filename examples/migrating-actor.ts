@@ -13,7 +13,6 @@ interface Placement {
 const start = (...seeds: Disgover[]) =>
   Disgover.start({
     transport: tcp(),
-    strict: true,
     seeds: seeds.map(({ contact }) => contact),
     ...vectorClock(),
   });

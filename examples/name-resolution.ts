@@ -13,8 +13,8 @@ async function resolve(names: Resolver, name: string): Promise<string> {
   return endpoint === undefined ? 'no such name' : `${endpoint.host}:${endpoint.port}`;
 }
 
-const first = await Disgover.start({ transport: tcp(), strict: true });
-const join = () => Disgover.start({ transport: tcp(), strict: true, seeds: [first.contact] });
+const first = await Disgover.start({ transport: tcp() });
+const join = () => Disgover.start({ transport: tcp(), seeds: [first.contact] });
 const [web, mail, client] = [await join(), await join(), await join()];
 
 const www = await web.register({ id: idOf('www.example'), data: { url: 'http://10.0.0.7' } });
@@ -35,7 +35,7 @@ for (let attempt = 0; attempt < 300 && renewed === '10.0.0.7:80'; attempt++) {
 console.log('www.example', '→', renewed, '(renewed)');
 
 // An unknown name and an unreachable network give different results.
-const lonely = await Disgover.start({ transport: tcp(), strict: true });
+const lonely = await Disgover.start({ transport: tcp() });
 const failure = await resolve(resolver(lonely), 'www.example').catch((error: DisgoverError) => error.code);
 console.log('without a network →', failure);
 

@@ -53,10 +53,10 @@ async function send(node: Disgover, address: string, message: string): Promise<v
   if (!response.ok) throw new Error(`the actor's host responds with ${response.status}`);
 }
 
-const home = await Disgover.start({ transport: tcp(), strict: true });
+const home = await Disgover.start({ transport: tcp() });
 const actor = await startActor(home, (message) => console.log(`the actor reads: ${message}`));
 
-const caller = await Disgover.start({ transport: tcp(), strict: true, seeds: [home.contact] });
+const caller = await Disgover.start({ transport: tcp(), seeds: [home.contact] });
 await send(caller, actor.address, 'meet me at noon');
 
 actor.server.close();

@@ -65,7 +65,7 @@ await once(server.listen(0, '127.0.0.1'), 'listening');
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
 const seeds = process.argv.slice(2);
-const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), strict: true, seeds });
+const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), seeds });
 const cluster = await joinCluster(node, {
   tags: { url },
   // The first member is the controller, which assigns members to groups. With etcd instead of SQLite, there

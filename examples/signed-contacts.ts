@@ -16,7 +16,6 @@ async function start(name: string, ...seeds: Contact[]): Promise<Disgover> {
   const identity = await openIdentity(join(folder, `${name}.key`));
   return Disgover.start({
     transport: tcp(),
-    strict: true,
     identity,
     requireIdentity: true,
     seeds,

@@ -16,24 +16,18 @@ export async function smallContacts(packages: Packages): Promise<Figure[]> {
   const load = (folder: string) => exportsOf<Build>(folder, ['', '/transports/memory']);
   const [current, released] = [await load(packages.new), await load(packages.old)];
   const variants = {
-    released: { build: released },
-    lenient: { build: current },
-    strict: { build: current, strict: true },
+    released: { build: released, strict: true },
+    current: { build: current },
   };
   const names = Object.keys(variants) as (keyof typeof variants)[];
-  const costs = { released: [] as Costs[], lenient: [] as Costs[], strict: [] as Costs[] };
+  const costs = { released: [] as Costs[], current: [] as Costs[] };
   for (let round = 0; round < ROUNDS; round++) {
     const first = round % names.length;
     for (const name of [...names.slice(first), ...names.slice(0, first)])
       costs[name].push(await costsOf(variants[name], round));
   }
-  const figureOf = (
-    title: string,
-    variant: keyof typeof variants,
-    cost: keyof Costs,
-    most: number,
-  ): Figure => {
-    const ratios = costs[variant].map((one, round) => one[cost] / (costs.released[round] as Costs)[cost]);
+  const figureOf = (title: string, cost: keyof Costs, most: number): Figure => {
+    const ratios = costs.current.map((one, round) => one[cost] / (costs.released[round] as Costs)[cost]);
     return {
       name: `${title}: the median ratio to the release`,
       value: ratios.sort((a, b) => a - b)[ROUNDS >> 1] as number,
@@ -42,11 +36,9 @@ export async function smallContacts(packages: Packages): Promise<Figure[]> {
     };
   };
   return [
-    figureOf('register', 'lenient', 'register', 1.05),
-    figureOf('register with strict', 'strict', 'register', 1.05),
-    figureOf('frames of a register', 'lenient', 'frames', 1),
-    figureOf('frames of a register with strict', 'strict', 'frames', 1),
-    figureOf('find', 'lenient', 'find', 1.05),
+    figureOf('register', 'register', 1.05),
+    figureOf('frames of a register', 'frames', 1),
+    figureOf('find', 'find', 1.05),
   ];
 }
 

@@ -8,7 +8,7 @@ import { actors, type RequestHead } from 'disgover/actors';
 import { tcp } from 'disgover/transports/tcp';
 
 const seeds = process.argv.slice(2);
-const node = await Disgover.start({ transport: tcp(), strict: true, seeds, replicas: 3, expect: 1 });
+const node = await Disgover.start({ transport: tcp(), seeds, replicas: 3, expect: 1 });
 const server = createServer();
 await once(server.listen(0, '127.0.0.1'), 'listening');
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

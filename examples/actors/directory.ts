@@ -20,7 +20,7 @@ export async function openDirectory(seeds: readonly string[]) {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
-  const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), strict: true, seeds });
+  const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), seeds });
   const { services } = await joinCluster(node);
   const [address] = [node.contact.transport].flat();
 

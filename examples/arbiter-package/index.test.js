@@ -8,7 +8,6 @@ import counter, { totalOf } from './index.js';
 async function startNode(t, ...seeds) {
   const node = await Disgover.start({
     transport: tcp({ host: '127.0.0.1', port: 0 }),
-    strict: true,
     seeds,
     ...counter,
   });

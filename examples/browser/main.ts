@@ -34,7 +34,7 @@ async function join(): Promise<void> {
   node = undefined;
   byId('registered').replaceChildren();
   showNode('joining');
-  const joined = await Disgover.start({ transport: ws(), strict: true, seeds: [field('seed').value.trim()] });
+  const joined = await Disgover.start({ transport: ws(), seeds: [field('seed').value.trim()] });
   node = joined;
   for (const { id } of joined.snapshot().nodes) logEvent(`met ${short(id)}`);
   joined.on('nodeAdded', ({ contact }) => logEvent(`met ${short(contact.id)}`));

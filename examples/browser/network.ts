@@ -34,16 +34,15 @@ const origins = ['localhost', '127.0.0.1'].map((host) => `${protocol}//${host}:$
 
 const first = await Disgover.start({
   transport: [tcp(), ws({ origins, port: Number(process.argv[2] ?? 0) })],
-  strict: true,
 });
 const seeds: Seed[] = [first.contact];
 const nodes = [
   first,
-  await Disgover.start({ transport: [tcp(), ws({ origins })], strict: true, seeds }),
-  await Disgover.start({ transport: tcp(), strict: true, seeds }),
-  await Disgover.start({ transport: tcp(), strict: true, seeds }),
+  await Disgover.start({ transport: [tcp(), ws({ origins })], seeds }),
+  await Disgover.start({ transport: tcp(), seeds }),
+  await Disgover.start({ transport: tcp(), seeds }),
 ];
-const host = await Disgover.start({ transport: tcp(), strict: true, seeds });
+const host = await Disgover.start({ transport: tcp(), seeds });
 await host.register({ id: idOf('greeter'), data: { greeting: 'hello from a node that speaks TCP alone' } });
 
 process.once('SIGINT', async () => {

@@ -11,7 +11,7 @@ import { WebSocketServer } from 'ws';
 import { openRoom } from './room.js';
 
 const seeds = process.argv.slice(2);
-const node = await Disgover.start({ transport: tcp(), strict: true, seeds, replicas: 3, expect: 1 });
+const node = await Disgover.start({ transport: tcp(), seeds, replicas: 3, expect: 1 });
 const page = await readFile(new URL('page.html', import.meta.url));
 const server = createServer((_request, response) =>
   response.setHeader('content-type', 'text/html').end(page),

@@ -29,7 +29,6 @@ export async function startHost(config: Config, logger: Logger, nodeOptions: Dis
   // There is no `identity`: each process gets a new key, so that old and new ones can overlap in a deploy.
   const node = await Disgover.start({
     group,
-    strict: true,
     requireIdentity: true,
     seeds,
     ...(config.hosts !== undefined && { expect: config.hosts }),

@@ -8,7 +8,7 @@ import { resolver } from 'disgover/resolve';
 import { tcp } from 'disgover/transports/tcp';
 
 const [seed = '', tasks = '100'] = process.argv.slice(2);
-const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), strict: true, seeds: [seed] });
+const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), seeds: [seed] });
 const cluster = await joinCluster(node);
 await cluster.services.waitFor(['worker'], { timeoutMs: 10_000 });
 

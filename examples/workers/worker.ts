@@ -16,7 +16,6 @@ const { port } = server.address() as AddressInfo;
 
 const node = await Disgover.start({
   transport: tcp({ host: '127.0.0.1' }),
-  strict: true,
   seeds: process.argv.slice(2),
 });
 const { services } = await joinCluster(node);

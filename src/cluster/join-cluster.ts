@@ -3,7 +3,8 @@
 import type { Contact } from '../base/contracts/contact.js';
 import { asDisgoverError, DisgoverError, type ErrorCode } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
-import { warnIfBareName } from '../base/id/name.js';
+import { bareNameError, idIfBareName } from '../base/id/name.js';
+import { localViewOf } from '../base/local-view.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { abortable } from '../base/runtime/abort.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
@@ -176,6 +177,7 @@ export class Cluster {
       runtime,
       isUnreachable: (instance) => this.#exchange.host.isUnreachable(instance),
     });
+    localViewOf(node).knowServices((name) => this.#serviceList.get(name).instances);
     this.#admissions.start(store, directory.load());
     this.#ownRows = new OwnRows({
       origin: contact.id,
@@ -324,10 +326,11 @@ export class Cluster {
     return this.#list.size;
   }
 
-  /** The contact of an id in `list`. */
+  /** The contact of an id in `list`. @throws DisgoverError `ERR_BAD_ID`, also for a listed name as a plain string. */
   get(id: IdInput): Contact | undefined {
     const contact = this.#list.get(contactIdOf(id));
-    if (contact === undefined) warnIfBareName(this.#exchange.host, 'get', id);
+    const nameId = contact === undefined ? idIfBareName(id) : undefined;
+    if (nameId !== undefined && this.#list.get(nameId) !== undefined) throw bareNameError(id as string);
     return contact;
   }
 

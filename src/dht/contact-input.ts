@@ -28,18 +28,13 @@ export function givenId(contact: GivenContact): unknown {
   return idProperty?.value ?? undefined;
 }
 
-/**
- * Throws if a contact that is claimed without an id has an invalid `name`. Otherwise the contact would get a
- * random id, and every claim of that name would win.
- * @throws DisgoverError `ERR_BAD_ID`, `ERR_BAD_CONTACT`, `ERR_NOT_PLAIN`.
- */
-export function checkName(input: unknown): void {
-  const contact = checkObject(input);
-  const nameProperty = Object.getOwnPropertyDescriptor(contact, 'name');
-  if (givenId(contact) !== undefined) return;
-  if (nameProperty === undefined || nameProperty.get !== undefined) return;
-  // Deriving the id throws if the name is invalid.
-  idOf(nameProperty.value);
+/** Whether the contact is `{ id }`, and so says nothing about a version. */
+export function hasOnlyId(contact: unknown): contact is GivenContact {
+  return (
+    typeName(contact) === 'object' &&
+    Object.hasOwn(contact as object, 'id') &&
+    Object.keys(contact as object).length === 1
+  );
 }
 
 /** If the contact has no id, replaces its `name` with the id of that name. @throws `ERR_BAD_ID`. */

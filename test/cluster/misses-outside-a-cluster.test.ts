@@ -22,7 +22,7 @@ describe('an unknown name', () => {
     it(`is an error at a member that has met no other, because ${why}`, () =>
       new SimulatedGroup().run(async (group) => {
         await joinCluster(await group.start('a'));
-        const member = await joinCluster(await group.start('b', [seed], options));
+        const member = await joinCluster(await group.start('b', [seed], { ...options, strict: false }));
         const names = namesAt(member);
         await group.runtime.sleep(10_000);
         await expectCode(names.endpoints('db'), 'ERR_NO_NODES');

@@ -20,7 +20,7 @@ function recorded(hasLogger = true) {
   const logger = { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
   const metrics = { increment: (...count: unknown[]) => counted.push(count) };
   const reports = new Reports({
-    options: { strict: false, logger, metrics, hasLogger, runtime },
+    options: { logger, metrics, hasLogger, runtime },
     alarms: new Alarms(runtime),
   });
   return { reports, counted, logged, runtime };

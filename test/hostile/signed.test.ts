@@ -415,11 +415,12 @@ describe('a signed group', () => {
         const [taker, finder] = others.filter((node) => !holds(node)) as [Disgover, Disgover];
         const conflicts: Contact[] = [];
         taker.on('conflict', ({ candidate, incumbent }) => conflicts.push(incumbent, candidate));
-        await taker.register({ id, data: 'second' });
+        await expectCode(taker.register({ id, data: 'second' }), 'ERR_ID_KEY_MISMATCH');
         expect(conflicts.map(({ data }) => data)).to.include('first');
         for (const node of others) if (node !== taker) expect(await node.find(id)).to.deep.equal(first);
         world.group.kill('honest-0');
         await world.group.runtime.sleep(2 * limits.registrationMs);
+        await taker.register({ id, data: 'second' });
         expect((await finder.find(id, { fresh: true }))?.data).to.equal('second');
       },
       { maxMs: 4 * limits.registrationMs },

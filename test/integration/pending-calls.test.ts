@@ -26,7 +26,7 @@ describe('a client-only process without a connection', function () {
 
   it('exits only after a strict write has its outcome', async () => {
     const call = "node.register({ name: 'a' }, { timeoutMs: 300 })";
-    expect(await outputOf(call, '{ strict: true }')).to.equal('UNCONFIRMED');
+    expect(await outputOf(call)).to.equal('UNCONFIRMED');
   });
 
   it('exits only after its start has resolved @slow', async () => {

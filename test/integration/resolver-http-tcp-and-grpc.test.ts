@@ -843,7 +843,7 @@ describe('the resolver', () => {
       await first.close();
       const second = await startBeside(undefined, {
         http,
-        node: { seeds: [`tcp://${host}:${await freePort()}`] },
+        node: { seeds: [`tcp://${host}:${await freePort()}`], strict: false },
       });
       ends.push(() => second.close());
       for (const port of [81, 82]) await second.cluster.services.register('web', { data: { port } });

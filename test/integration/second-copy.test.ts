@@ -81,7 +81,10 @@ describe('a second copy of the package', () => {
       async (group) => {
         await group.startMany(3);
         await group.get('node-0').register({ name: 'db', data: 'owner' });
-        await group.get('node-1').register({ name: 'db', data: 'impostor' });
+        await expectCode(
+          group.get('node-1').register({ name: 'db', data: 'impostor' }),
+          'ERR_ID_KEY_MISMATCH',
+        );
         expect((await group.get('node-2').find({ name: 'db' }))?.data).to.equal('owner');
       },
     ));

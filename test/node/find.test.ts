@@ -9,21 +9,13 @@ import { idOf } from '../support/ids.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
 import { sizeOf } from '../support/size-of.js';
-import { id, reasonOf, warningsOf, withNodes } from './with-nodes.js';
+import { id, reasonOf, withNodes } from './with-nodes.js';
 
 interface Workers {
   readonly workerNodes?: Readonly<Record<string, unknown>>;
 }
 
 describe('node.find', () => {
-  it('warns if a missing id looks like a name', () =>
-    withNodes(2, async (_nodes, a) => {
-      for (const missing of [{ name: 'mail' }, idOf('web'), 'AAAA']) await a?.find(missing);
-      expect(warningsOf(a)).to.deep.equal([]);
-      expect(await a?.find('mail')).to.equal(undefined);
-      expect(warningsOf(a)[0]?.message).to.contain('pass { name: "mail" }');
-    }));
-
   it('resolves to undefined for an unknown id', () =>
     withNodes(4, async (_nodes, node) => {
       expect(await node?.find(idOf('nothing'))).to.equal(undefined);

@@ -2,69 +2,143 @@ import { expect } from 'chai';
 import { joinCluster, observeCluster } from '../../src/cluster/index.js';
 import { type Disgover, idOf } from '../../src/index.js';
 import { expectCode } from '../support/expect-code.js';
-import { SimulatedGroup } from '../support/simulated-group.js';
-
-/** The result of the call, and the codes of its warnings. The node has registered and updated the name `shop`. */
-async function outcomeOf(call: (node: Disgover) => Promise<unknown>) {
-  const nodes = new SimulatedGroup(1);
-  let outcome: [result: unknown, ...warnings: string[]] = [undefined];
-  await nodes.run(async () => {
-    await nodes.startMany(2);
-    const node = nodes.get('node-0');
-    for (const data of [1, 2]) await node.register({ name: 'shop', data });
-    outcome = [await call(node), ...node.snapshot().warnings.map(({ code }) => code)];
-  });
-  return outcome;
-}
+import { sizeOf } from '../support/size-of.js';
+import { reasonOf, SECOND, warningsOf, withNodes } from './with-nodes.js';
 
 async function firstOf(values: AsyncIterable<unknown>): Promise<unknown> {
   for await (const value of values) return value;
   return expect.fail('there is no value');
 }
 
-describe('a name in place of an id', () => {
-  const calls: Record<string, [(node: Disgover) => Promise<unknown>, unknown]> = {
-    "unregister('shop')": [(node) => node.unregister('shop'), true],
-    "unregister({ id: 'shop' })": [(node) => node.unregister({ id: 'shop' }), true],
-    "watch('shop')": [(node) => firstOf(node.watch('shop')), undefined],
-    "trace('shop')": [async (node) => (await node.trace('shop')).found, undefined],
+describe('a plain string that is valid base64', () => {
+  const reads: Record<string, (node: Disgover, text: string) => Promise<unknown>> = {
+    find: (node, text) => node.find(text),
+    watch: (node, text) => firstOf(node.watch(text)),
+    trace: async (node, text) => (await node.trace(text)).found,
   };
-  for (const [title, [call, result]] of Object.entries(calls))
-    it(`causes a warning in ${title}`, async () => {
-      expect(await outcomeOf(call)).to.deep.equal([result, 'ERR_NOT_FOUND']);
-    });
+  // The bytes of `blog` happen to be text.
+  const texts = ['shop', 'blog', '10004711', '507f1f77bcf86cd799439011'];
+
+  for (const [call, read] of Object.entries(reads)) {
+    it(`is refused by ${call} if it is a registered name, at its host and elsewhere`, () =>
+      withNodes(3, async (_nodes, host, other) => {
+        for (const name of texts) {
+          await host.register({ name });
+          for (const node of [host, other]) {
+            const { message } = await expectCode(read(node, name), 'ERR_BAD_ID');
+            expect(message).to.include(`pass { name: "${name}" }`);
+          }
+        }
+      }));
+
+    it(`is an absent id for ${call} if it is no registered name`, () =>
+      withNodes(3, async (_nodes, node) => {
+        for (const text of texts) expect(await read(node, text)).to.equal(undefined);
+        expect(warningsOf(node)).to.deep.equal([]);
+      }));
+
+    it(`is an id for ${call} if a contact has that id, even beside such a name`, () =>
+      withNodes(3, async (_nodes, host, other) => {
+        await host.register({ name: 'shop', data: 'name' });
+        await host.register({ id: 'shop', data: 'id' });
+        expect(await read(other, 'shop')).to.include({ data: 'id' });
+      }));
+  }
+
+  it('ends a watch with an error when the name is registered later', () =>
+    withNodes(3, async (_nodes, host, other) => {
+      const values = other.watch('shop');
+      expect(await values.next()).to.deep.equal({ value: undefined, done: false });
+      await Promise.all([expectCode(values.next(), 'ERR_BAD_ID'), host.register({ name: 'shop' })]);
+      expect(sizeOf(other, 'watches')).to.equal(0);
+    }));
+
+  it('is watched only as an id once a contact has had that id', () =>
+    withNodes(3, async (_nodes, host, other) => {
+      const values = other.watch('shop');
+      await values.next();
+      await host.register({ id: 'shop', data: 1 });
+      expect((await values.next()).value).to.include({ data: 1 });
+      await host.register({ name: 'shop' });
+      await host.unregister('shop');
+      expect(await values.next()).to.deep.equal({ value: undefined, done: false });
+      expect(sizeOf(other, 'watches')).to.equal(1);
+      await values.return();
+    }));
+
+  it('leaves no watch behind when its signal aborts', () =>
+    withNodes(3, async (_nodes, node) => {
+      const abort = new AbortController();
+      const values = node.watch('shop', { signal: abort.signal });
+      await values.next();
+      const next = values.next();
+      abort.abort(new Error('enough'));
+      expect((await next).done).to.equal(true);
+      expect(sizeOf(node, 'watches')).to.equal(0);
+    }));
+
+  it('costs no second lookup if it is the id of a name', () =>
+    withNodes(3, async (nodes, node) => {
+      const framesOf = async (read: () => Promise<unknown>) => {
+        const { frames } = nodes.network.counts;
+        await read();
+        return nodes.network.counts.frames - frames;
+      };
+      expect(await framesOf(() => node.find(idOf('web')))).to.equal(
+        await framesOf(() => node.find({ name: 'api' })),
+      );
+    }));
+
+  it('is refused by unregister if it is a name of this node', () =>
+    withNodes(2, async (_nodes, host, other) => {
+      await host.register({ name: 'shop' });
+      for (const given of ['shop', { id: 'shop' }, { id: 'shop', data: 1 }])
+        await expectCode(host.unregister(given), 'ERR_BAD_ID');
+      expect(await other.find({ name: 'shop' })).to.include({ name: 'shop' });
+    }));
+
+  it("is refused by a cluster's get if it is a listed name", () =>
+    withNodes(1, async (_nodes, node) => {
+      const cluster = await joinCluster(node);
+      expect(cluster.get('shop')).to.equal(undefined);
+      await node.register({ name: 'shop' });
+      expect(() => cluster.get('shop'))
+        .to.throw()
+        .with.property('code', 'ERR_BAD_ID');
+    }));
 
   for (const call of ['register', 'claim'] as const)
-    it(`causes one warning in ${call}, and then works as an id`, async () => {
-      const outcome = await outcomeOf(async (node) => {
+    it(`causes one warning as the id in ${call} if it reads like a word, and then works as an id`, () =>
+      withNodes(2, async (_nodes, node) => {
         const contact = { id: 'auth', data: 7 };
         await (call === 'claim' ? node.claim(contact) : node.register(contact));
-        return [(await node.find('auth'))?.data, await node.unregister('auth')];
-      });
-      expect(outcome).to.deep.equal([[7, true], 'ERR_BAD_ID']);
-    });
+        expect([(await node.find('auth'))?.data, await node.unregister('auth')]).to.deep.equal([7, true]);
+        expect(warningsOf(node).map(({ code }) => code)).to.deep.equal(['ERR_BAD_ID']);
+      }));
 });
 
-describe('a name that is no string', () => {
-  for (const name of [42, undefined, null])
-    it(`causes a warning in register({ name: ${name} })`, async () => {
-      const outcome = await outcomeOf(async (node) => (await node.register({ name } as never)).id.length);
-      expect(outcome).to.deep.equal([28, 'ERR_NAME_WITHOUT_ID']);
-    });
-});
+describe("unregister of a service's name", () => {
+  for (const given of [{ name: 'mail' }, { name: 'mail', data: 1 }, idOf('mail'), 'mail'])
+    it(`is refused as ${JSON.stringify(given)} while the node has an instance`, () =>
+      withNodes(1, async (_nodes, node) => {
+        const { services } = await joinCluster(node);
+        const instance = await services.register('mail');
+        const { message } = await expectCode(node.unregister(given), 'ERR_BAD_ID');
+        expect(message).to.include('"mail" is a service of this node');
+        expect(services.find('mail')).to.have.length(1);
+        await node.unregister(instance);
+        expect(await node.unregister(given)).to.equal(true);
+      }));
 
-describe('unregister of a contact that has been updated', () => {
-  it('warns if it is given as { id }', async () => {
-    expect(await outcomeOf((node) => node.unregister({ id: idOf('shop') }))).to.deep.equal([
-      false,
-      'ERR_BAD_CONTACT',
-    ]);
-  });
-
-  it('does not warn if it is given by its id or its name', async () => {
-    for (const target of [idOf('shop'), { name: 'shop' }])
-      expect(await outcomeOf((node) => node.unregister(target))).to.deep.equal([true]);
-  });
+  it('resolves if only other hosts have instances, or if an entity has that name too', () =>
+    withNodes(2, async (nodes, host, other) => {
+      const [{ services }] = await Promise.all([joinCluster(host), joinCluster(other)]);
+      await services.register('mail');
+      await host.register({ name: 'mail' });
+      await nodes.runtime.sleep(5 * SECOND);
+      for (const node of [other, host, host])
+        expect(await reasonOf(node.unregister({ name: 'mail' }))).to.equal('resolved');
+    }));
 });
 
 describe('a promise in place of a node', () => {

@@ -44,29 +44,15 @@ describe('node.register', () => {
       expect(warningsOf(a)).to.deep.equal([]);
     }));
 
-  it('keeps a name as a plain field beside an id, or if it cannot be a name', () =>
+  it('keeps a name as a plain field beside an id', () =>
     withNodes(1, async (_nodes, node) => {
       expect(await node?.register({ id, name: 'shipping' })).to.include({ id, name: 'shipping' });
-      for (const name of [7, { first: 'Ada' }, '', 'x'.repeat(256)]) {
-        const registered = await node?.register({ name });
-        expect(registered).to.deep.include({ name });
-        expect(Buffer.from(registered?.id ?? '', 'base64')).to.have.length(20);
-      }
-      expect(warningsOf(node).map(({ code, count }) => `${count} ${code}`)).to.deep.equal([
-        '2 ERR_NAME_WITHOUT_ID',
-        '2 ERR_NAME_WITHOUT_ID',
-      ]);
     }));
 
-  it('warns of options inside the contact, and names their place', () =>
+  it('takes the name of an option inside data, or without a value', () =>
     withNodes(1, async (_nodes, node) => {
-      await node?.register({ id, ttl: undefined, data: { ttl: 5 } });
-      expect(warningsOf(node)).to.deep.equal([]);
-      const options = { ttl: 30, ttlMs: 30_000, check: { tcp: 'a:1' }, standby: true };
-      for (const _ of [1, 2]) expect(await node?.register(options)).to.deep.include(options);
-      expect(
-        warningsOf(node).map(({ code, message }) => `${code} ${/\{ (\w+) \}/.exec(message)?.[1]}`),
-      ).to.deep.equal(['ttlMs', 'ttlMs', 'check', 'standby'].map((one) => `ERR_OPTION_IN_CONTACT ${one}`));
+      const { data } = await node.register({ id, ttl: undefined, data: { ttl: 5, check: true } });
+      expect(data).to.deep.equal({ ttl: 5, check: true });
     }));
 
   it('leaves out data that is undefined', () =>

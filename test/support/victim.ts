@@ -43,6 +43,8 @@ export class Victim {
       id: idOf('victim'),
       transport: tcp(),
       runtime,
+      // A write that waited for a receipt would never time out.
+      strict: false,
       metrics: { increment: (name) => counters.set(name, (counters.get(name) ?? 0) + 1) },
       ...options,
     });

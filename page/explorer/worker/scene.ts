@@ -49,6 +49,8 @@ export class Scene {
         ...(identity ? { identity, id: identity.id } : { id: idOf(as) }),
         arbiterDefaults: (contact, context) => fill({ ...fields, ...contact }, context),
         expect: 1,
+        // The scene shows which contact stays, also if the other one is refused.
+        strict: false,
         seeds: seeds.map(({ contact }) => contact),
       },
       isClientOnly,

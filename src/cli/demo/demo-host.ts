@@ -12,7 +12,7 @@ export function define(command: Command): void {
     // The channel also closes when the demo crashes. It may have closed while this process was loading.
     if (process.connected === false) return;
     process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'));
-    const node = await Disgover.start({ transport: tcp(), strict: true, seeds: [seed] });
+    const node = await Disgover.start({ transport: tcp(), seeds: [seed] });
     const server = createServer();
     const url = await listen(server);
     const carts = actors(node, { prefix: 'carts/', url, activate: () => ({ pid: process.pid, items: 0 }) });

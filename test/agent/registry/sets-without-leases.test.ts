@@ -8,6 +8,7 @@ import { vectorClock } from '../../../arbiters/vector-clock.js';
 import { Disgover } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import type { Machine } from '../../support/agent-machines.js';
+import { expectCode } from '../../support/expect-code.js';
 import { outcome, put, remove, restart, type Story, story } from '../../support/simulated-agents.js';
 
 const PATH = '/v1/names/pool';
@@ -145,10 +146,7 @@ describe('a set without leases in a cluster', () => {
         await add(a, set);
         for (const agent of [a, b]) expect(outcome(await add(agent, other))).to.equal('400 ERR_BAD_CONTACT');
         const host = await outsider(told);
-        const codes: string[] = [];
-        host.on('registrationRefused', ({ code }) => codes.push(code));
-        await host.register({ name: 'pool', data: { workers: other } });
-        expect(codes).to.deep.equal(['BAD_CONTACT']);
+        await expectCode(host.register({ name: 'pool', data: { workers: other } }), 'ERR_BAD_CONTACT');
         expect((await add(b, empty)).status).to.be.below(300);
         expect(await read(c)).to.deep.equal(set);
       }),

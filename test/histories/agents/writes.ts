@@ -96,6 +96,14 @@ export async function renew(scene: AgentScene, { machine, name, entry, handle }:
   if (answer.isSure) scene.model.renew(entry);
 }
 
+/** Without a limit, a program that has started before its peers would hold up the history. */
+const PROGRAM_WRITE = { timeoutMs: 10_000 };
+
+/** Such a write stays in effect. */
+function ignoreUnconfirmed(error: { readonly code?: string }): void {
+  if (error.code !== 'ERR_UNCONFIRMED') throw error;
+}
+
 export const writes = {
   async put(scene, choose, value) {
     const [machine, name] = [choose(scene.running), choose(names)];
@@ -104,7 +112,8 @@ export const writes = {
     const write = { key: scene.keyOf(name, machine), value, slot: machine.slot };
     if (machine.kind === 'program') {
       scene.note(machine, `registers ${name} ${value}`);
-      await machine.node.register({ id: idOf(name), ...contact, data: { ...contact.data, priority: 1 } });
+      const given = { id: idOf(name), ...contact, data: { ...contact.data, priority: 1 } };
+      await machine.node.register(given, PROGRAM_WRITE).catch(ignoreUnconfirmed);
       scene.model.put({ ...write, kind: 'program' }, true);
       return;
     }
@@ -199,7 +208,7 @@ export const writes = {
     const key = scene.keyOf(name, machine);
     if (machine.kind === 'program') {
       scene.note(machine, `unregisters ${name}`);
-      await machine.node.unregister(idOf(name));
+      await machine.node.unregister(idOf(name), PROGRAM_WRITE).catch(ignoreUnconfirmed);
       for (const entry of model.hosted(key, machine.slot)) entry.isDropped = true;
       return;
     }

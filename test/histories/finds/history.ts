@@ -58,8 +58,8 @@ export interface FindHistory extends History<Kind> {
   readonly hasBulk: boolean;
   /** Whether the arbiter is one rule of `byPrefix`, beside signed names. */
   readonly isPrefixed?: boolean;
-  /** Whether half of the nodes have the option `strict`. */
-  readonly hasStrictNodes?: boolean;
+  /** Whether half of the nodes have `strict: false`. */
+  readonly hasLenientNodes?: boolean;
   /** The nodes that join a cluster: all, or three of each four. */
   readonly members?: 'all' | 'most';
 }
@@ -145,7 +145,7 @@ function variantOf(seed: number, weights: Partial<Record<Variant, number>>): Fin
   return {
     ...history,
     steps: withReports(seed, steps),
-    hasStrictNodes: true,
+    hasLenientNodes: seed % 8 === 7,
     isPrefixed: variant === 'prefixed',
     ...(choose([false, true]) && history.k === 20 && !history.replicas && { replicas: choose([4, 5]) }),
   };

@@ -1,4 +1,4 @@
-// Checks the promise of the option `strict`: a write that has resolved has reached another node, or its node is the whole group.
+// Checks that a write that has resolved has reached another node, or its node is the whole group.
 //
 // It looks into the other nodes, because a find would also ask the host itself.
 

@@ -139,10 +139,8 @@ export class Timeline {
       const peer = this.machines.findLast(({ address }) => address === [transport].flat()[0]?.host);
       if (peer !== undefined) machine.peers.add(peer);
     };
-    if (this.#history.hasStrictNodes) {
-      machine.node.routing.contacts().forEach(meet);
-      machine.node.on('nodeAdded', ({ contact }) => meet(contact));
-    }
+    machine.node.routing.contacts().forEach(meet);
+    machine.node.on('nodeAdded', ({ contact }) => meet(contact));
     if (this.now - began > 1_000) this.disturb('start');
     return machine;
   }

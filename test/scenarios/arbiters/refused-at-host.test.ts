@@ -11,8 +11,8 @@ const arbiterAdmission: ArbiterAdmission = ({ data, team }, { known }) => {
   return known && known.team !== team ? new Refusal('NOT_ADMITTED', TAKEN) : { isVouched: false };
 };
 
-const run = (scenario: (group: SimulatedGroup, reasons: unknown[]) => Promise<void>) =>
-  new SimulatedGroup(1, { arbiterAdmission }).run(async (group) => {
+const run = (scenario: (group: SimulatedGroup, reasons: unknown[]) => Promise<void>, strict = true) =>
+  new SimulatedGroup(1, { arbiterAdmission, strict }).run(async (group) => {
     await group.startMany(3);
     const reasons: unknown[] = [];
     group.get('node-0').on('registrationRefused', ({ code, detail }) => reasons.push([code, detail]));
@@ -21,31 +21,31 @@ const run = (scenario: (group: SimulatedGroup, reasons: unknown[]) => Promise<vo
 
 describe('a contact that arbiterAdmission refuses', () => {
   it('leaves the valid one in place, and its host gets the reason', () =>
-    run(async (group, reasons) => {
+    run(async (group) => {
       const host = group.get('node-0');
       await host.register({ name: 'db', data: 5432 });
-      expect(await host.register({ name: 'db', data: '5433' })).to.include({ data: 5432 });
-      expect(reasons).to.deep.equal([['NOT_ADMITTED', WHY]]);
+      const error = await expectCode(host.register({ name: 'db', data: '5433' }), 'ERR_NOT_ADMITTED');
+      expect(error.message).to.include(WHY);
       await group.runtime.sleep(60_000);
       for (const node of group.all) expect(await node.find({ name: 'db' })).to.include({ data: 5432 });
     }));
 
   it('is not found, not even by its host', () =>
     run(async (group) => {
-      await group.get('node-0').register({ name: 'db', data: '5432' });
+      await expectCode(group.get('node-0').register({ name: 'db', data: '5432' }), 'ERR_NOT_ADMITTED');
       for (const node of group.all) expect(await node.find({ name: 'db' })).to.equal(undefined);
     }));
 
-  it('is the result of a first register, which has emitted the reason by then', () =>
+  it('is the result of a first register with strict: false, which has emitted the reason by then', () =>
     run(async (group, reasons) => {
       expect(await group.get('node-0').register({ name: 'db', data: '5432' })).to.include({ data: '5432' });
       expect(reasons).to.deep.equal([['NOT_ADMITTED', WHY]]);
-    }));
+    }, false));
 
   it("because of another host's contact also has a reason", () =>
     run(async (group, reasons) => {
       await group.get('node-1').register({ name: 'db', team: 'a' });
-      await group.get('node-0').register({ name: 'db', team: 'b' });
+      await expectCode(group.get('node-0').register({ name: 'db', team: 'b' }), 'ERR_NOT_ADMITTED');
       expect(reasons).to.deep.equal([['NOT_ADMITTED', TAKEN]]);
     }));
 

@@ -6,6 +6,7 @@ import { signed } from '../../../arbiters/signed.js';
 import { Identity } from '../../../src/base/identity/identity.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Disgover } from '../../../src/index.js';
+import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
@@ -49,7 +50,7 @@ describe('a new registration of a name that belongs to another key', () => {
     await nodes.runtime.sleep(5_000);
     const latecomer = await startNode(nodes, 'latecomer', signed());
     await nodes.runtime.sleep(waitMs);
-    await latecomer.register({ id, data: 'latecomer' }, { ttlMs: 60_000 });
+    await expectCode(latecomer.register({ id, data: 'latecomer' }), 'ERR_ID_KEY_MISMATCH');
     return host;
   }
 
@@ -80,35 +81,28 @@ describe('a new registration of a name that belongs to another key', () => {
     });
   }
 
-  it('takes a round trip each time that a listener of `displaced` repeats it', async () => {
+  it('takes a round trip each time that it is repeated', async () => {
     const nodes = new SimulatedGroup(1, {}, { latencyMs: 10 });
     await nodes.run(async () => {
       await ownerAndLatecomer(nodes, 0);
       const latecomer = nodes.get('latecomer');
       let attempts = 0;
-      const register = () => void (++attempts < 100 && latecomer.register({ id }).catch(() => {}));
-      latecomer.on('displaced', register);
+      const register = () => void (++attempts < 100 && latecomer.register({ id }).catch(register));
       register();
       await nodes.runtime.sleep(1_000);
       expect(attempts).to.be.within(2, 51);
     });
   });
 
-  for (const [title, act, data] of [
-    ['gets the name when that has expired', () => {}, 'latecomer'],
-    ['gets it with its latest data', (node) => node.register({ id, data: 2 }, { ttlMs: 60_000 }), 2],
-    ['does not get it after `unregister`', (node) => node.unregister(id), undefined],
-  ] as [string, (node: Disgover) => unknown, unknown][])
-    it(title, async () => {
-      const nodes = new SimulatedGroup(1);
-      await nodes.run(async () => {
-        const host = await ownerAndLatecomer(nodes, 0);
-        await act(nodes.get('latecomer'));
-        await host.close({ withdraw: false, timeoutMs: 0 });
-        await nodes.runtime.sleep(120_000);
-        expect((await nodes.get('other-1').find(id, { fresh: true }))?.data).to.equal(data);
-      });
-    });
+  it('gets the name only if it is repeated after the name has expired', () =>
+    new SimulatedGroup(1).run(async (nodes) => {
+      const host = await ownerAndLatecomer(nodes, 0);
+      await host.close({ withdraw: false, timeoutMs: 0 });
+      await nodes.runtime.sleep(120_000);
+      expect(await nodes.get('other-1').find(id, { fresh: true })).to.equal(undefined);
+      await nodes.get('latecomer').register({ id, data: 'latecomer' });
+      expect((await nodes.get('other-1').find(id, { fresh: true }))?.data).to.equal('latecomer');
+    }));
 });
 
 describe('a signed contact', () => {

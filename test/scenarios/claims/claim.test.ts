@@ -226,7 +226,7 @@ describe('claim', () => {
           await host.claim({ name });
           await host.unregister({ name });
           await expectCode(stranger.claim({ name }), 'ERR_ID_KEY_MISMATCH');
-          await stranger.register({ name });
+          await expectCode(stranger.register({ name }), 'ERR_ID_KEY_MISMATCH');
           await stranger.unregister({ name });
           expect((await host.claim({ name, data: 'again' })).isMine).to.equal(true);
           expect(await found(nodes)).to.deep.equal(['again']);
@@ -329,7 +329,7 @@ describe('claim', () => {
           Array.from({ length: count }, (_, i) => ({ name: `${data.length}-${i}`, data }));
         const [owned, flood] = [named(30, ''), named(600, 'x'.repeat(1_000))];
         await Promise.all(owned.map((given) => old.claim(given)));
-        await Promise.all(flood.map((given) => flooder.register(given)));
+        await Promise.allSettled(flood.map((given) => flooder.register(given)));
         await Promise.all(flood.map(({ name }) => flooder.unregister({ name })));
         const outcomes = owned.map((given) =>
           next.claim(given).then(
@@ -367,7 +367,7 @@ describe('claim', () => {
       {},
       async (nodes) => {
         for (const bad of [42, '', undefined, null, 'x'.repeat(300), '\ud800'] as string[])
-          await expectCode(nodes.any().claim({ name: bad }), 'ERR_BAD_ID');
+          await expectCode(nodes.any().claim({ name: bad }), 'ERR_NAME_WITHOUT_ID');
       },
       3,
     ));

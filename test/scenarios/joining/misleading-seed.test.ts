@@ -26,7 +26,7 @@ describe('a seed that advertises the address of another node', () => {
       new SimulatedGroup().run(async (group) => {
         await group.start('third');
         await startSeed(group, advertised);
-        const node = await group.start('new', ['seed'], { ...options, strict: true });
+        const node = await group.start('new', ['seed'], options);
         await expectCode(node.register({ name: 'billing' }, { timeoutMs: 5 * MINUTE }), 'ERR_UNCONFIRMED');
         const { state, hint, seeds } = node.bootstrap.explain();
         expect(state).to.equal('isolated');

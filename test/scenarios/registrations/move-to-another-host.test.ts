@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
+import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
@@ -100,8 +101,8 @@ describe('a name that is registered again before its holders have received its w
       await host.register({ id, data: 'first' });
       nodes.cutOff('node-1', { from: ['node-0', 'node-2'] });
       await nodes.runtime.sleep(ALONE_MS);
-      await host.unregister(id);
-      await host.register({ id, data: 'second' });
+      await expectCode(host.unregister(id), 'ERR_UNCONFIRMED');
+      await expectCode(host.register({ id, data: 'second' }), 'ERR_UNCONFIRMED');
       const left = host.snapshot().collections.find(({ name }) => name === 'withdrawals');
       expect(left?.size).to.equal(0);
       nodes.heal();

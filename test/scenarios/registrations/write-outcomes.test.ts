@@ -29,7 +29,7 @@ interface Setting {
   readonly host?: StartOptions;
 }
 
-/** A host joins a settled group. It is strict unless the setting says otherwise. */
+/** A host joins a settled group. */
 const withHost =
   (
     { size = 4, all, holders, host }: Setting,
@@ -38,12 +38,12 @@ const withHost =
   () =>
     new SimulatedGroup(1, all).run(async (group) => {
       await group.startMany(size, holders);
-      await group.start('host', ['node-0'], { strict: true, ...host });
+      await group.start('host', ['node-0'], host);
       await group.runtime.sleep(15_000);
       await story(group.get('host'), group.get('node-0'), group);
     });
 
-describe('a write at a strict node', () => {
+describe('a write', () => {
   for (const listen of [true, false])
     context(`that is cut off, and ${listen ? 'listens' : 'is client-only'}`, () => {
       const setting = { host: { listen, ...ID_OF_KEY } };
@@ -196,7 +196,7 @@ describe('a write at a strict node', () => {
       withHost({ size: 3, all }, async (host, reader, group) => {
         await add(host, 'a');
         await group.take(host).close();
-        await add(await group.start('host', ['node-0'], { strict: true }), 'a');
+        await add(await group.start('host', ['node-0']), 'a');
         group.kill('host');
         expect(await dataAt(reader)).to.deep.equal({ jobs: ['a'] });
       }),
@@ -451,10 +451,10 @@ describe('a write at a strict node', () => {
       ['no seeds and expect: 2', [], { expect: 2 }, 'ERR_UNCONFIRMED'],
     ];
     for (const [title, seeds, options, outcome] of starts)
-      it(`is ${outcome} with ${title}`, () =>
+      it(`is ${outcome} within its timeoutMs with ${title}`, () =>
         new SimulatedGroup().run(async (group) => {
-          const host = await group.start('host', seeds, { strict: true, ...options });
-          expect(await outcomeOf(host.register({ name }))).to.equal(outcome);
+          const host = await group.start('host', seeds, options);
+          expect(await outcomeOf(host.register({ name }, { timeoutMs: 60_000 }))).to.equal(outcome);
           expect(await host.unregister({ name })).to.equal(true);
         }));
 
@@ -473,7 +473,7 @@ describe('a write at a strict node', () => {
     ] as const)
       it(
         `is ${outcome} if the node has ${hasSeed ? 'a' : 'no'} seed, and its only peer has ${end}`,
-        withHost({ size: 1, all: () => ({ strict: true, ...ID_OF_KEY }) }, async (host, seed, group) => {
+        withHost({ size: 1, all: () => ID_OF_KEY }, async (host, seed, group) => {
           await ends[end](group, hasSeed ? 'node-0' : 'host');
           for (const data of [1, 2]) {
             expect(await outcomeOf((hasSeed ? host : seed).register({ name, data }))).to.equal(outcome);
@@ -484,7 +484,7 @@ describe('a write at a strict node', () => {
   });
 });
 
-describe('a write at a node without strict', () => {
+describe('a write with strict: false', () => {
   const lenient = { host: { strict: false } };
 
   it(
@@ -528,7 +528,7 @@ describe('a write at a node without strict', () => {
       const warnings: object[] = [];
       const warn = (fields: object) => void warnings.push(fields);
       const logger = { debug() {}, info() {}, warn, error: warn };
-      return new SimulatedGroup(1, { logger, replicas, ...ID_OF_KEY }, { latencyMs }).run(
+      return new SimulatedGroup(1, { logger, replicas, strict: false, ...ID_OF_KEY }, { latencyMs }).run(
         async (group) => {
           for (let i = 0; i < 2 * size; i++) {
             const node = await group.start(
@@ -549,61 +549,4 @@ describe('a write at a node without strict', () => {
         { maxMs: 7_200_000 },
       );
     });
-});
-
-describe('a call that would not do what it says', () => {
-  const mistakes: Record<string, [string, (host: Disgover) => Promise<unknown>, StartOptions?]> = {
-    'a misspelled name': ['ERR_NAME_WITHOUT_ID', (host) => host.register({ nmae: name })],
-    'a claim with a misspelled name': ['ERR_NAME_WITHOUT_ID', (host) => host.claim({ Name: name })],
-    'a renamed copy': [
-      'ERR_BAD_CONTACT',
-      (host) => host.register({ name }).then((first) => host.register({ ...first, name: 'other' })),
-    ],
-    'an empty name': ['ERR_NAME_WITHOUT_ID', (host) => host.register({ name: '' })],
-    'unregister with a name as a string': [
-      'ERR_BAD_ID',
-      (host) => host.register({ name: 'cart/ada' }).then(() => host.unregister('cart/ada')),
-    ],
-    'an outdated update': [
-      'ERR_SUPERSEDED',
-      async (host) => {
-        for (const vectorClock of [5, 3]) await host.register({ name, vectorClock, data: vectorClock });
-      },
-    ],
-    'writing back a set with leases': [
-      'ERR_BAD_CONTACT',
-      (host) =>
-        host
-          .register({ name, data: { jobs: ['a'] } })
-          .then((set) => host.register({ ...set, data: { jobs: ['a', 'b'] } })),
-      gSet({ path: 'jobs', leases: true }),
-    ],
-  };
-  for (const [title, [code, call, options = {}]] of Object.entries(mistakes))
-    for (const strict of [true, false])
-      it(
-        `${strict ? 'rejects with' : 'warns without'} strict: ${title}`,
-        withHost({ size: 2, all: () => options, host: { strict } }, async (host) => {
-          expect([await outcomeOf(call(host)), ...warningsOf(host)]).to.deep.equal(
-            strict ? [code] : ['resolved', code.replace('BAD_ID', 'NOT_FOUND')],
-          );
-        }),
-      );
-
-  it(
-    'warns of a misspelled data',
-    withHost({}, async (host) => {
-      await host.register({ name, date: { port: 1 } });
-      expect(warningsOf(host)).to.deep.equal(['ERR_BAD_CONTACT']);
-    }),
-  );
-
-  it(
-    'is no unregister({ id }) at a strict node, which ends any version',
-    withHost({}, async (host, reader) => {
-      for (const data of [1, 2]) await host.register({ name, data });
-      expect(await host.unregister({ id: idOf(name) })).to.equal(true);
-      expect(await dataAt(reader)).to.equal(undefined);
-    }),
-  );
 });

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Disgover } from '../../../src/index.js';
+import { expectCode } from '../../support/expect-code.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { namesIn, POOL, partOf } from '../../support/worker-pools.js';
 
@@ -33,19 +34,17 @@ describe('a full set without leases', () => {
     [{ maxEntries: 5 }, (host: number) => partOf(host, 2), 2],
     [{}, heavyPartOf, 11],
   ] as [object, (host: number) => { name: string; data: object }, number][]) {
-    it(`with the bounds ${JSON.stringify(bounds)} keeps its members, and tells a newcomer before its call resolves`, () =>
-      run(bounds, admitted + 3, async (group, told) => {
+    it(`with the bounds ${JSON.stringify(bounds)} keeps its members, and refuses a newcomer`, () =>
+      run(bounds, admitted + 3, async (group) => {
         const members = group.all
           .slice(0, admitted)
           .flatMap((_, host) => namesIn(part(host)))
           .sort();
         for (const [host, node] of group.all.entries()) {
-          const result = await node.register(part(host));
-          expect(told.has(node)).to.equal(host >= admitted);
-          if (host >= admitted) expect(namesIn(result)).to.deep.equal(members);
+          const call = node.register(part(host));
+          await (host < admitted ? call : expectCode(call, 'ERR_SET_FULL'));
         }
         await group.get('node-0').register(part(0));
-        expect(told.size).to.equal(3);
         expect(await membersOf(group)).to.deep.equal(members);
       }));
 
@@ -53,7 +52,7 @@ describe('a full set without leases', () => {
       run(bounds, admitted + 4, async (group, told) => {
         const calls = group.all.map((node, host) => () => node.register(part(host)));
         for (const call of calls.slice(0, admitted - 1)) await call();
-        await Promise.all(calls.slice(admitted - 1).map((call) => call()));
+        await Promise.allSettled(calls.slice(admitted - 1).map((call) => call()));
         await group.runtime.sleep(30_000);
         const members = await membersOf(group);
         const lacking = group.all.filter((_, host) =>
@@ -75,24 +74,24 @@ describe('a full set without leases', () => {
     }));
 
   it("refuses the call with which one host's elements would exceed 3 KiB", () =>
-    run({}, 3, async (group, told) => {
+    run({}, 3, async (group) => {
       await group.get('node-0').register(partOf(0, 40));
-      await group.get('node-0').register(partOf(1, 40));
-      expect(told.size).to.equal(1);
+      await expectCode(group.get('node-0').register(partOf(1, 40)), 'ERR_SET_FULL');
       expect(await membersOf(group)).to.deep.equal(namesIn(partOf(0, 40)));
     }));
 
   it("admits one host's concurrent calls in their order", () =>
     run({ maxEntries: 3 }, 3, async (group) => {
       const parts = [0, 1, 2, 3, 4, 5].map((i) => partOf(i, 1));
-      await Promise.all(parts.map((part) => group.get('node-0').register(part)));
+      const calls = parts.map((part) => group.get('node-0').register(part));
+      await Promise.all(calls.map((call, i) => (i < 3 ? call : expectCode(call, 'ERR_SET_FULL'))));
       expect(await membersOf(group)).to.deep.equal(parts.slice(0, 3).flatMap(namesIn));
     }));
 
   it('does not get an element that was unregistered while the set was read', () =>
     run({}, 3, async (group) => {
       const node = group.get('node-0');
-      await Promise.all([node.register(partOf(0, 1)), node.unregister(POOL)]);
+      await Promise.all([expectCode(node.register(partOf(0, 1)), 'ERR_SUPERSEDED'), node.unregister(POOL)]);
       expect(await membersOf(group)).to.deep.equal([]);
     }));
 });

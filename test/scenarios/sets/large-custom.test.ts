@@ -18,7 +18,7 @@ const namesAt = async (node: Disgover) => namesIn(await node.find(POOL, { fresh:
 
 /** Ten hosts have added 50 workers each, and have closed. Of four running nodes, `node-0` keeps the set alive. */
 function with500(options: StartOptions, scenario: (group: SimulatedGroup) => Promise<void>) {
-  return new SimulatedGroup(1, { strict: true, ...options }, { latencyMs: () => 5 }).run(async (group) => {
+  return new SimulatedGroup(1, options, { latencyMs: () => 5 }).run(async (group) => {
     await group.startMany(4);
     await group.get('node-0').register(partOf(0, 0));
     for (let host = 10; host < 20; host++) {
@@ -84,7 +84,7 @@ describe('a custom arbiter with largeSetAt', () => {
     }));
 
   it("fills a cluster's list with the parts that fit, if it has leases @slow", () =>
-    new SimulatedGroup(1, { ...custom, arbiterParts: isPool, k: 3 }).run(async (group) => {
+    new SimulatedGroup(1, { ...custom, arbiterParts: isPool, k: 3, strict: false }).run(async (group) => {
       await group.startMany(13);
       const [cluster] = await Promise.all(group.all.map((node) => joinCluster(node)));
       await Promise.all(group.all.map((node, i) => node.register(partOf(i, 50))));
@@ -95,7 +95,7 @@ describe('a custom arbiter with largeSetAt', () => {
     }));
 
   it("leaves room for the host's address in its part", () =>
-    new SimulatedGroup(1, { strict: true, ...custom }).run(async (group) => {
+    new SimulatedGroup(1, custom).run(async (group) => {
       await group.startMany(2);
       const add = (name: string) =>
         group.get('node-0').register({ ...POOL, data: { workers: { [name]: 1 } } });
@@ -105,7 +105,7 @@ describe('a custom arbiter with largeSetAt', () => {
     }));
 
   it('refuses an element, or other fields, that would fit into no slice', () =>
-    new SimulatedGroup(1, { strict: true, ...custom }).run(async (group) => {
+    new SimulatedGroup(1, custom).run(async (group) => {
       const node = await group.start('node');
       const text = 'x'.repeat(1_024);
       for (const data of [{ workers: { text } }, { workers: { a: 1 }, text }])
@@ -126,7 +126,7 @@ describe('a custom arbiter with largeSetAt', () => {
       const workers = Array.from({ length }, (_, i) => 1_000 * host + i);
       return { ...POOL, data: { workers, retired: workers } };
     };
-    return new SimulatedGroup(1, { strict: true, arbiter }).run(async (group) => {
+    return new SimulatedGroup(1, { arbiter }).run(async (group) => {
       await group.startMany(2);
       for (const [i, node] of group.all.entries()) await node.register(part(i, 225));
       const last = await group.start('last', ['node-0']);
@@ -168,7 +168,7 @@ describe('a custom set whose largeSetAt is mistyped', () => {
     const arbiter = withSets((a: Contact | undefined, b: Contact) => mergeWorkers(a, b), isPool, {
       largeSetAt: 'data.wrokers',
     });
-    return new SimulatedGroup(1, { arbiter, strict: true }).run(async (group) => {
+    return new SimulatedGroup(1, { arbiter }).run(async (group) => {
       await group.startMany(3);
       await group.get('node-0').register(partOf(0, 40));
       const error = await group

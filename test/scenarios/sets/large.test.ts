@@ -45,6 +45,8 @@ for (const [kind, options] of Object.entries({
         for (const node of group.all) expect(node.snapshot().warnings).to.deep.equal([]);
       }));
 
+    if (options === leased) return;
+
     it('can be registered again with one more element, and then unregistered', () =>
       withPool(options, async (group) => {
         const host = group.get('node-1');
@@ -53,7 +55,7 @@ for (const [kind, options] of Object.entries({
         const result = await host.register({ ...found, data: { workers } });
         expect(namesIn(await findAt(group, 'node-3'))).to.have.length(121);
         expect(await host.unregister(result)).to.equal(true);
-        expect(namesIn(await findAt(group, 'node-3'))).to.have.length(options === leased ? 80 : 121);
+        expect(namesIn(await findAt(group, 'node-3'))).to.have.length(121);
       }));
   });
 
@@ -63,30 +65,16 @@ describe('a large set with leases that is written back', () => {
     data: { workers: { ...Object(found.data).workers, ...workersOf(0, 1) } },
   });
 
-  it("keeps a worker that the host's predecessor also has, and warns", () =>
-    withPool(leased, async (group) => {
-      const successor = group.get('node-3');
-      await successor.register(withWorker(await findAt(group, 'node-3')));
-      expect(successor.snapshot().warnings.map(({ code }) => code)).to.deep.equal(['ERR_BAD_CONTACT']);
-      await group.take('node-0').close();
-      expect(namesIn(await findAt(group, 'node-1')))
-        .to.have.length(81)
-        .and.include.members(namesIn(partOf(0, 1)));
-    }));
-
-  it('causes the warning as a deep copy too, and is refused at a strict node', () =>
-    withPool(leased, async (group) => {
-      const copy = structuredClone(await findAt(group, 'node-3'));
-      await group.get('node-3').register(withWorker(copy));
-      expect(
-        group
-          .get('node-3')
-          .snapshot()
-          .warnings.map(({ code }) => code),
-      ).to.deep.equal(['ERR_BAD_CONTACT']);
-      const strict = await group.start('strict', ['node-0'], { strict: true });
-      await expectCode(strict.register(withWorker(await findAt(group, 'strict'))), 'ERR_BAD_CONTACT');
-    }));
+  for (const [title, copyOf] of Object.entries({
+    'as it was found': Object,
+    'as a deep copy': structuredClone,
+  }))
+    it(`is refused ${title}`, () =>
+      withPool(leased, async (group) => {
+        const copy = copyOf(await findAt(group, 'node-3'));
+        await expectCode(group.get('node-3').register(withWorker(copy)), 'ERR_BAD_CONTACT');
+        expect(namesIn(await findAt(group, 'node-1'))).to.have.length(120);
+      }));
 });
 
 describe('a large set', () => {

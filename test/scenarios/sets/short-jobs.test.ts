@@ -13,7 +13,7 @@ describe('short jobs that add to sets while most nodes are paused', () => {
   ] as const)
     for (const pauseMs of [2_000, 4_000, 6_000, 8_000, 11_000, 14_000, 20_000, 40_000])
       it(`lose nothing without an event: ${jobs} beside ${running} of ${paused + running} nodes, for ${pauseMs} ms${paused === 3 && pauseMs === 6_000 ? '' : ' @slow'}`, () =>
-        new SimulatedGroup(1, { ...gSet({ path: 'jobs' }), replicas, strict: true }).run(async (group) => {
+        new SimulatedGroup(1, { ...gSet({ path: 'jobs' }), replicas }).run(async (group) => {
           const { runtime } = group;
           await group.startMany(paused + running);
           const holders = group.all.slice(0, paused);
@@ -47,7 +47,7 @@ describe('short jobs that add to sets while most nodes are paused', () => {
         }));
 
   it('reach the holders that have resumed before the close', () =>
-    new SimulatedGroup(1, { ...gSet({ path: 'jobs' }), strict: true }).run(async (group) => {
+    new SimulatedGroup(1, { ...gSet({ path: 'jobs' }) }).run(async (group) => {
       await group.startMany(4);
       const job = await group.start('job', ['node-0']);
       await group.runtime.sleep(2_000);

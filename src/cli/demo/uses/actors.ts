@@ -17,7 +17,7 @@ export async function showActors(stage: Stage): Promise<void> {
     'Three processes each get an item for the same cart, at the same moment. One starts the cart, and',
     'the others forward to it. Then it is killed. The next requests wait 5 seconds, for its lease.',
   );
-  const seed = await Disgover.start({ transport: tcp(), strict: true, expect: 1 });
+  const seed = await Disgover.start({ transport: tcp(), expect: 1 });
   const signal = AbortSignal.timeout(CHAPTER_MS);
   const args = ['demo-host', transportText(seed.contact.transport)];
   const hosts = ['host-1', 'host-2', 'host-3'].map((name) => {

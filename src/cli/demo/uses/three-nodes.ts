@@ -12,7 +12,6 @@ export async function withThreeNodes(
   const start = async () => {
     const node = await Disgover.start({
       ...options,
-      strict: true,
       transport: tcp(),
       seeds: nodes.map(({ contact }) => contact),
     });

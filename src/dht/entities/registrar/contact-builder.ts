@@ -1,11 +1,11 @@
 // Builds a contact from the application's fields, this node's address, and the arbiter's version fields.
 
+import { checkContactFields } from '../../../base/contact-fields.js';
 import type { Contact, GivenContact } from '../../../base/contracts/contact.js';
-import { DisgoverError, quote, Refusal, typeName } from '../../../base/errors.js';
+import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../../base/id/contact-id.js';
 import { idOfName, looksLikeName, quoteId } from '../../../base/id/name.js';
 import { misplacedAddress } from '../../../base/misplaced-address.js';
-import { nearest } from '../../../base/option-names.js';
 import { wallClock } from '../../../base/runtime/wall-clock.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -20,24 +20,8 @@ const RANDOM_ID_BYTES = 20;
 /** Signed contacts reserve 20-byte ids for those derived from public keys, so random ids need another length. */
 const SIGNED_RANDOM_ID_BYTES = 24;
 
-/** Options that users put into a contact by mistake, each with the advice for its warning. */
-const MISPLACED_OPTIONS = [
-  { field: 'ttl', advice: 'pass it as an option, in milliseconds: register(contact, { ttlMs })' },
-  { field: 'ttlMs', advice: 'pass it as an option: register(contact, { ttlMs })' },
-  { field: 'leaseMs', advice: 'pass it as an option: claim(contact, { leaseMs })' },
-  { field: 'check', advice: 'only an agent runs checks: register(contact, { check }) of AgentClient' },
-  { field: 'standby', advice: 'only an agent keeps standbys: register(contact, { standby }) of AgentClient' },
-] as const;
-
 /** The fields that a contact with a random id is expected to have. Any other may be a misspelled `name` or `id`. */
-const FIELDS_WITHOUT_ID = [
-  'id',
-  'data',
-  'transport',
-  'service',
-  'vectorClock',
-  ...MISPLACED_OPTIONS.map(({ field }) => field),
-];
+const FIELDS_WITHOUT_ID = ['id', 'data', 'transport', 'service', 'vectorClock'];
 
 const DROPPED_UPDATE =
   "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
@@ -66,8 +50,6 @@ export class ContactBuilder {
     if (id === self.contact.id)
       throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
     const encoded = this.#encodeWithoutAddress(id, this.#ownPartOf(id, input));
-    this.#warnOfMisplacedOptions(input);
-    if (input.data === undefined) this.#warnOfMisspelledData(input);
     const misplaced = misplacedAddress(input);
     if (misplaced !== undefined) this.#deps.reports.warn(misplaced);
     if (givenId(input) === id && looksLikeName(id)) {
@@ -80,27 +62,6 @@ export class ContactBuilder {
   /** Whether the id looks like one that `read` picks in a group with signed contacts. */
   hasRandomSignedId(input: EncodedContact): boolean {
     return input.idBytes.length === SIGNED_RANDOM_ID_BYTES && nameIn(input.contact) === undefined;
-  }
-
-  #warnOfMisspelledData(input: GivenContact): void {
-    const field = Object.keys(input).find(
-      (one) => typeName(input[one]) === 'object' && nearest(one, ['data']),
-    );
-    if (field !== undefined)
-      this.#deps.reports.warn(
-        new DisgoverError(
-          'BAD_CONTACT',
-          `a contact has the field ${quote(field)}, but no data: did you mean data?`,
-        ),
-      );
-  }
-
-  #warnOfMisplacedOptions(input: GivenContact): void {
-    for (const { field, advice } of MISPLACED_OPTIONS) {
-      if (!Object.hasOwn(input, field) || input[field] === undefined) continue;
-      const detail = `the field ${field} of a contact is only stored; ${advice}`;
-      this.#deps.reports.warn(new DisgoverError('OPTION_IN_CONTACT', detail));
-    }
   }
 
   /** Validates and encodes the argument of `unregister`. @throws as `read`. */
@@ -125,7 +86,7 @@ export class ContactBuilder {
    * An application may register a set that it has found, with or without changes. If that is too large for one host, the
    * elements of the other hosts are left out. A contact counts as found if it has a `transport`, which the merge of a
    * custom arbiter may lack.
-   * @throws `ERR_BAD_CONTACT` for such a merge with leases.
+   * @throws `ERR_BAD_CONTACT` for such a set with leases.
    */
   #ownPartOf(id: ContactId, input: GivenContact): GivenContact {
     const { arbitration, contacts } = this.#deps;
@@ -134,16 +95,8 @@ export class ContactBuilder {
     const found = this.#largeSetIn({ ...descriptorsOf(input), ...descriptorsOf({ id }) });
     const known = found && contacts.knownSet(id, contacts.cache.incumbent(id)?.contact);
     if (found === undefined || known === undefined) return input;
-    const own = contacts.registrations.get(id)?.contact;
-    const withoutKnown = rules.ownPartOf(found.contact, known.contact, own);
-    if (!arbitration.isLeasedSet(found)) return withoutKnown;
-    // `Preflight.checkCopy` reports the mistake, but recognises it only by the transport.
-    if (!Object.hasOwn(input, 'transport')) throw new DisgoverError('BAD_CONTACT', LEASED_SET_WRITTEN_BACK);
-    // With leases, another host may be our own predecessor, whose elements will expire. So if there is room, an element is
-    // left out only if it is the very object that `find` has returned.
-    const copied = rules.ownPartOf(known.contact, withoutFoundObjects(input) as Contact, undefined);
-    const part = rules.ownPartOf(found.contact, copied, own);
-    return arbitration.largeSets.recognize(part) ? withoutKnown : part;
+    if (arbitration.isLeasedSet(found)) throw new DisgoverError('BAD_CONTACT', LEASED_SET_WRITTEN_BACK);
+    return rules.ownPartOf(found.contact, known.contact, contacts.registrations.get(id)?.contact);
   }
 
   /**
@@ -229,11 +182,11 @@ export class ContactBuilder {
       reports.warn(new DisgoverError('SUPERSEDED', DROPPED_UPDATE));
   }
 
-  /** The same check before `update` is registered. @throws `ERR_SUPERSEDED`. */
+  /** The same check before `update` is registered. @throws `ERR_SUPERSEDED`, `ERR_SET_FULL`; as `decideOrThrow`. */
   throwIfDropped(update: EncodedContact, previous: EncodedContact): void {
     const { arbitration } = this.#deps;
     if (arbitration.isLeasedSet(update) || arbitration.isLeasedSet(previous)) return;
-    const result = arbitration.decide(previous, update);
+    const result = arbitration.decideOrThrow(previous, update);
     if (result !== update && arbitration.hasNoRoomFor(result, update))
       throw new DisgoverError('SET_FULL', "this host's earlier elements leave no room for the new ones");
     if (this.#isDropped(update, previous, result))
@@ -302,21 +255,16 @@ export class ContactBuilder {
     return mayBeSigned ? previousVersion.stamp : undefined;
   }
 
-  /**
-   * Derives an id from the name, or picks a random id. Without `strict`, an invalid or misspelled name only causes
-   * a warning, because the application may be using it as an ordinary field.
-   */
+  /** Derives an id from the name, or picks a random id. @throws `ERR_NAME_WITHOUT_ID` for an invalid or misspelled name. */
   #idFor(input: GivenContact): ContactId {
     const name = nameIn(input);
     const id = name === undefined ? undefined : idOfName(name);
     if (id !== undefined) return id;
-    const { reports, options } = this.#deps;
     const mistake = whyNoName(input);
-    if (mistake !== undefined)
-      reports.rejectOrWarn(
-        new DisgoverError('NAME_WITHOUT_ID', options.strict ? mistake : `${mistake}: the id is random`),
-      );
-    return this.#randomId();
+    if (mistake === undefined) return this.#randomId();
+    // A misplaced option has a better message.
+    checkContactFields(input);
+    throw new DisgoverError('NAME_WITHOUT_ID', mistake);
   }
 
   #randomId(): ContactId {
@@ -359,15 +307,6 @@ function whyNoName(input: GivenContact): string | undefined {
     unknown &&
     `a contact has the field ${quote(unknown)}, but no name or id (give it one, or move the field into data)`
   );
-}
-
-/** A copy of a JSON value without its frozen objects, as which a node returns all its results. */
-function withoutFoundObjects(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  const entries = Object.entries(value)
-    .filter(([, inner]) => (Object(inner) === inner ? !Object.isFrozen(inner) : inner !== undefined))
-    .map(([key, inner]) => [key, withoutFoundObjects(inner)]);
-  return Array.isArray(value) ? entries.map(([, item]) => item) : Object.fromEntries(entries);
 }
 
 /** Whether `input` has fields besides its id and data, and all of them have the same values in `original`. */

@@ -12,7 +12,10 @@ import type { ClaimHooks } from '../hooks.js';
 export interface RegistrarDeps extends NodeDeps {
   readonly elapsed: ElapsedClock;
   readonly bridges: Bridges;
-  readonly bootstrap: Pick<Bootstrap, 'state' | 'wasJoined' | 'isGuest' | 'hasOtherSeeds' | 'seedSummary'>;
+  readonly bootstrap: Pick<
+    Bootstrap,
+    'state' | 'wasJoined' | 'isGuest' | 'census' | 'hasOtherSeeds' | 'seedSummary'
+  >;
   readonly majority: Pick<Majority, 'isAlone'>;
   readonly selfLookup: Pick<SelfLookup, 'runNow'>;
   readonly notices: Pick<Notices, 'notifyLoser'>;

@@ -10,6 +10,8 @@
 // element only if a host did not see it full: it raced with others beyond the set's margin, reached no holder, or runs a
 // release up to 0.7. The holders then tell the element's host (`contacts/replicas.ts`).
 
+import { checkContactFields } from '../../../base/contact-fields.js';
+import type { GivenContact } from '../../../base/contracts/contact.js';
 import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { idOfName } from '../../../base/id/name.js';
@@ -44,11 +46,13 @@ export class Preflight {
     );
   }
 
-  /** Checks an edited copy of a contact, which its `transport` gives away. @throws `ERR_BAD_CONTACT` at a strict node. */
-  checkCopy(given: object, input: EncodedContact): void {
+  /** Checks the argument of `register`, of which `input` is the encoded form. @throws `ERR_BAD_CONTACT`, `ERR_OPTION_IN_CONTACT`. */
+  checkGiven(given: GivenContact, input: EncodedContact): void {
+    checkContactFields(given);
+    // An edited copy of a contact still has its `transport`.
     if (!Object.hasOwn(given, 'transport') || lacksAddressType(given)) return;
     const mistake = this.#mistakeInCopy(input);
-    if (mistake !== undefined) this.#deps.reports.rejectOrWarn(new DisgoverError('BAD_CONTACT', mistake));
+    if (mistake !== undefined) throw new DisgoverError('BAD_CONTACT', mistake);
   }
 
   #mistakeInCopy(copy: EncodedContact): string | undefined {

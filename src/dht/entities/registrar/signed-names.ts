@@ -5,32 +5,23 @@
 // 1. Before it first registers a name, `register` looks up the owner. If that has another key, nothing is published.
 // 2. A find does not show a name that was withdrawn, but is still reserved. If most holders then refuse our contact,
 //    `register` ends the registration at once.
-// 3. In both cases, the call is repeated when a find shows that the name has no contact. That find runs whenever a
-//    republish would have been due.
 //
 // Invariant: a new registration is never published while this node knows a contact or a withdrawal by another key. If
 // it knows neither, because the find was cut off or two keys register at once, the contact can still spread.
 
 import type { Contact } from '../../../base/contracts/contact.js';
-import type { ContactId } from '../../../base/id/contact-id.js';
-import { limits } from '../../../base/limits.js';
-import type { Alarm } from '../../../base/runtime/alarms.js';
-import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { sleep } from '../../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { ContactBuilder } from './contact-builder.js';
 import type { RegistrarDeps } from './deps.js';
 import type { Winners } from './winners.js';
 
-const REPUBLISHES_PER_LIFETIME = limits.registrationMs / limits.republishMs;
 const CLOCK_CATCH_UP_MS = 1_000;
 
 export class SignedNames {
   readonly #deps: RegistrarDeps;
   readonly #builder: ContactBuilder;
   readonly #winners: Winners;
-  // For each name that we wait for, the timer of the next find. Only the application limits their number.
-  readonly #waits = new LazyMap<ContactId, Alarm>();
 
   constructor(deps: RegistrarDeps, builder: ContactBuilder, winners: Winners) {
     this.#deps = deps;
@@ -62,30 +53,11 @@ export class SignedNames {
     return ownersVersion.contact;
   }
 
-  /** Calls `register` once, when the name seems free. `ttlMs` is the lifetime of the refused registration. */
-  waitUntilFree(id: ContactId, ttlMs: number, register: () => void): void {
-    this.stopWaiting(id);
-    const wait = this.#deps.alarms.after(ttlMs / REPUBLISHES_PER_LIFETIME, async () => {
-      const isFree = (await this.#winners.readFromHolders(id)) === undefined;
-      const hasStoppedWaiting = this.#waits.get(id) !== wait;
-      if (hasStoppedWaiting) return;
-      if (isFree) register();
-      else this.waitUntilFree(id, ttlMs, register);
-    });
-    this.#waits.set(id, wait);
-  }
-
   /**
    * Waits for the clock to catch up. A signed version is numbered by the time in milliseconds, but always above the
    * last one, so a burst of updates runs ahead of the clock. The name's next host may not know those versions.
    */
   awaitClock(): Promise<void> {
     return sleep(this.#deps.options.runtime, CLOCK_CATCH_UP_MS);
-  }
-
-  /** Called when the id is registered or unregistered. */
-  stopWaiting(id: ContactId): void {
-    this.#waits.get(id)?.cancel();
-    this.#waits.delete(id);
   }
 }

@@ -6,6 +6,7 @@ import { signed } from '../../../../arbiters/signed.js';
 import { union } from '../../../../arbiters/union.js';
 import { advance, vectorClock } from '../../../../arbiters/vector-clock.js';
 import { type Contact, type Disgover, Identity } from '../../../../src/index.js';
+import { expectCode } from '../../../support/expect-code.js';
 import { plainArbiters } from '../../../support/plain-arbiters.js';
 import { SimulatedGroup, type StartOptions } from '../../../support/simulated-group.js';
 
@@ -99,7 +100,8 @@ describe('unregister with a contact', () => {
 });
 
 describe('register with an edited copy of an earlier result', () => {
-  for (const [label, options] of Object.entries(versioned))
+  const { 'gSet with leases': _, ...copyable } = versioned;
+  for (const [label, options] of Object.entries(copyable))
     it(`applies each update, with ${label}`, () =>
       withHosts(options, async (host, other) => {
         const first = await host.register({ name, data: dataOf(0) });
@@ -107,7 +109,7 @@ describe('register with an edited copy of an earlier result', () => {
           await host.register({ ...first, data: dataOf(load) });
           expect(await found(other)).to.deep.equal(dataOf(load));
         }
-        expect(warningsOf(host)).to.deep.equal(label === 'gSet with leases' ? ['ERR_BAD_CONTACT'] : []);
+        expect(warningsOf(host)).to.deep.equal([]);
       }));
 
   it('applies the last update of a burst', () =>
@@ -121,7 +123,7 @@ describe('register with an edited copy of an earlier result', () => {
     withHosts(vectorClock, async (host, other) => {
       const first = await host.register({ name });
       await other.register({ name, data: 'moved' });
-      for (const data of ['x', 'y', 'z']) await host.register({ ...first, data });
+      for (const data of ['x', 'y', 'z']) await Promise.allSettled([host.register({ ...first, data })]);
       expect(await found(other)).to.equal('moved');
     }));
 
@@ -133,13 +135,13 @@ describe('register with an edited copy of an earlier result', () => {
   };
   for (const [label, baseOf] of Object.entries(stated))
     for (const options of [vectorClock, sets.compose])
-      it(`loses with a warning if ${label} states an old version, with ${options.name}`, () =>
+      it(`is refused if ${label} states an old version, with ${options.name}`, () =>
         withHosts(options, async (host, other) => {
           const first = await host.register({ name, data: dataOf(0) });
           const second = await host.register({ ...first, data: dataOf(1) });
           await host.register({ ...second, data: dataOf(2) });
-          await host.register({ ...baseOf(first), data: { load: 9, workers: { grace: 1 } } });
+          const outdated = { ...baseOf(first), data: { load: 9, workers: { grace: 1 } } };
+          await expectCode(host.register(outdated), 'ERR_SUPERSEDED');
           expect(await found(other)).to.include({ load: 2 });
-          expect(warningsOf(host)).to.deep.equal(['ERR_SUPERSEDED']);
         }));
 });

@@ -119,7 +119,7 @@ describe('Registrar', () => {
         const id = idOf('thing');
         await nodes.run(async () => {
           await nodes.startMany(4);
-          const host = await nodes.start('host', ['node-0']);
+          const host = await nodes.start('host', ['node-0'], { strict: false });
           await host.register({ id });
           nodes.cutOff('host', {
             from: nodes.all.slice(0, 4).map(({ id }) => Buffer.from(id, 'base64').toString()),

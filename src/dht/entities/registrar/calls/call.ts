@@ -2,6 +2,7 @@
 // an async function: hundreds of thousands may wait at once, and suspended functions take several times the
 // memory (bench: `memory --loop`).
 
+import type { Contact } from '../../../../base/contracts/contact.js';
 import type { Runtime } from '../../../../base/contracts/runtime.js';
 import type { DisgoverError } from '../../../../base/errors.js';
 import { unwait, wait } from '../../../../base/runtime/abort.js';
@@ -31,6 +32,7 @@ export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'rep
   readonly announcer: Announcer;
   readonly relays: Relays;
   readonly relayed: RelayedEntities;
+  readonly instancesOf: (service: string) => readonly Contact[];
 }
 
 /** A call whose wait is over stays in one of the two `readyTo` states until the queue resumes it. */

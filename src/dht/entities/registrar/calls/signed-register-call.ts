@@ -2,7 +2,6 @@
 
 import type { Contact } from '../../../../base/contracts/contact.js';
 import { DisgoverError } from '../../../../base/errors.js';
-import { limits } from '../../../../base/limits.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Outcome } from './call.js';
 import { RegisterCall } from './register-call.js';
@@ -32,7 +31,6 @@ export class SignedRegisterCall extends RegisterCall {
       return this.startOverAfter(winners.readFromHolders(version.id));
     }
     if (this.mode === 'strict') throw DisgoverError.from(refusal);
-    if (this.isLatestCall) this.#waitForName();
     return signedNames.reportRefusal(version, predecessor);
   }
 
@@ -61,14 +59,5 @@ export class SignedRegisterCall extends RegisterCall {
     // A later call, or a listener of `displaced`, may have replaced or ended our registration.
     if (!this.hasMadeLatestChange || registrations.get(id) !== registration) return;
     endWithoutWithdrawal(this.deps, id);
-    this.#waitForName();
-  }
-
-  /** Repeats this call when the name is free. */
-  #waitForName(): void {
-    const { deps, input, lifetimeSeconds } = this;
-    const ttlMs = lifetimeSeconds === undefined ? limits.registrationMs : 1_000 * lifetimeSeconds;
-    const register = () => new SignedRegisterCall(deps, input, { ttlMs }, 'internal').runInBackground();
-    deps.signedNames.waitUntilFree(input.id, ttlMs, register);
   }
 }

@@ -1,11 +1,11 @@
 // Implements `unregister`: removes the contact from this node, then tells the holders to drop their replicas.
 
 import type { WriteOptions } from '../../../../base/call-options.js';
-import { DisgoverError } from '../../../../base/errors.js';
+import { DisgoverError, quote } from '../../../../base/errors.js';
 import { type ContactId, contactIdOf, isIdAlone } from '../../../../base/id/contact-id.js';
-import { idOfName, warnIfBareName } from '../../../../base/id/name.js';
+import { bareNameError, idOfName, nameOf } from '../../../../base/id/name.js';
 import { EncodedContact } from '../../../../base/wire/contact-codec.js';
-import { copyOfPlain } from '../../../contact-input.js';
+import { copyOfPlain, givenId, hasOnlyId } from '../../../contact-input.js';
 import { type Caller, NO_CALLER } from '../announce-queue.js';
 import { Write } from '../writes.js';
 import type { CallDeps } from './call.js';
@@ -55,7 +55,7 @@ export class UnregisterCall extends WriteCall<boolean> {
 
   constructor(deps: CallDeps, contact: unknown, options: WriteOptions, mode: WriteMode) {
     super(deps, options, mode);
-    this.#idOrContact = contact;
+    this.#idOrContact = hasOnlyId(contact) ? contactIdOf(givenId(contact)) : contact;
   }
 
   protected get id(): ContactId {
@@ -84,30 +84,38 @@ export class UnregisterCall extends WriteCall<boolean> {
    * Returns true if there is nothing to withdraw, or `undefined` to wait until the withdrawal is sent.
    */
   protected firstStep(): boolean | undefined {
-    const { contacts, builder, signedNames } = this.deps;
+    const { contacts, builder } = this.deps;
     const idOrContact = this.#idOrContact;
-    if (!isIdAlone(idOrContact))
-      return this.#withdraw(builder.versionToEnd(this.#readContact()), 'unlessOutdated');
+    if (!isIdAlone(idOrContact)) {
+      const contact = this.#readContact();
+      this.#checkTarget(contact.id);
+      return this.#withdraw(builder.versionToEnd(contact), 'unlessOutdated');
+    }
     const id = contactIdOf(idOrContact);
+    this.#checkTarget(id);
     const ourContact = contacts.registrations.get(id);
     if (ourContact !== undefined) return this.#withdraw(ourContact, 'always');
-    if (typeof idOrContact === 'string' && this.mode !== 'internal') this.#checkNoName(id);
     // Nothing is registered yet, but an earlier call may be about to register the id, so prevent that.
     this.overruleEarlierCalls(id);
-    signedNames.stopWaiting(id);
     // An earlier call's withdrawal may still be unconfirmed.
     if (this.mode === 'strict') this.follow(this.deps.writes.shareLatest(id));
     return this.waitsForReceipt() ? undefined : true;
   }
 
-  /** A string that is no id of ours may be a name. @throws `ERR_BAD_ID` at a strict node, if it is one of our names. */
-  #checkNoName(text: ContactId): void {
-    const { contacts, overlaps, reports } = this.deps;
-    const named = idOfName(text);
-    const isOwnName = named !== undefined && (contacts.registrations.has(named) || overlaps.has(named));
-    if (!isOwnName || overlaps.has(text)) return warnIfBareName(reports, 'unregister', text);
-    const detail = `unregister reads a string as an id, so the name "${text}" stays registered: pass { name: "${text}" }`;
-    reports.rejectOrWarn(new DisgoverError(this.mode === 'strict' ? 'BAD_ID' : 'NOT_FOUND', detail));
+  /**
+   * To unregister an id that is not registered is no mistake, unless the application has meant something that is.
+   * @throws `ERR_BAD_ID` if the id's string is one of our names, or if its name is one of our services.
+   */
+  #checkTarget(id: ContactId): void {
+    const { contacts, overlaps, instancesOf } = this.deps;
+    const isOurs = (other: ContactId) => contacts.registrations.has(other) || overlaps.has(other);
+    if (this.mode === 'internal' || isOurs(id) || contacts.registrations.hasEnded(id)) return;
+    const nameId = idOfName(id);
+    if (nameId !== undefined && isOurs(nameId)) throw bareNameError(id);
+    const service = [nameOf(id), id].find((name) => name && instancesOf(name).some((one) => isOurs(one.id)));
+    if (service === undefined) return;
+    const detail = `${quote(service)} is a service of this node, and no entity: pass the instance that services.register has returned`;
+    throw new DisgoverError('BAD_ID', detail);
   }
 
   protected overruleEarlierCalls(id: ContactId): void {
@@ -124,10 +132,9 @@ export class UnregisterCall extends WriteCall<boolean> {
 
   /** Returns false if the registration stays, or `undefined` to wait until the withdrawal is sent. */
   #withdraw(contact: EncodedContact, condition: EndCondition): false | undefined {
-    const { contacts, signedNames, announcer, writes } = this.deps;
+    const { contacts, announcer, writes } = this.deps;
     const { id } = contact;
     const wasRegistered = contacts.registrations.has(id);
-    signedNames.stopWaiting(id);
     if (!endRegistration(this.deps, contact, condition, this)) return false;
     this.overruleEarlierCalls(id);
     if (this.mode === 'internal' || announcer.pendingWithdrawal(id) === undefined) return undefined;

@@ -18,7 +18,7 @@ const keyed = (nodes: SimulatedGroup): StartOptions => {
   return { id: identity.id, identity };
 };
 
-/** Four nodes with the options of `holder`, and a host with other ones. */
+/** Four nodes with the options of `holder`, and a host with other ones. Its calls resolve, so refusals come as events. */
 async function withHost(
   holder: (nodes: SimulatedGroup) => StartOptions,
   host: (nodes: SimulatedGroup) => StartOptions,
@@ -29,7 +29,7 @@ async function withHost(
     async () => {
       for (let i = 0; i < 4; i++)
         await nodes.start(`holder-${i}`, i === 0 ? [] : ['holder-0'], holder(nodes));
-      const node = await nodes.start('host', ['holder-0'], host(nodes));
+      const node = await nodes.start('host', ['holder-0'], { strict: false, ...host(nodes) });
       const refused: Refused[] = [];
       node.on('registrationRefused', (event) => refused.push(event));
       await scenario(node, refused, nodes);
@@ -138,7 +138,7 @@ describe('a registration that other nodes refuse to hold', () => {
         dial: here.dial.bind(here),
         close: () => here.close(),
       };
-      const host = await nodes.start('host', ['node-0'], { transport });
+      const host = await nodes.start('host', ['node-0'], { transport, strict: false });
       const refused: Refused[] = [];
       host.on('registrationRefused', (event) => refused.push(event));
       await host.register({ id });
