@@ -31,7 +31,6 @@ export interface Call {
 const SHOWN_WARNINGS: readonly FaultCode[] = [
   'QUORUM_MISMATCH',
   'QUORUM_TOO_SMALL',
-  'OPTION_IN_CONTACT',
   'TLS_EXPIRING',
   'TLS_EXPIRED',
 ];

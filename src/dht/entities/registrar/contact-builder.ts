@@ -5,7 +5,6 @@ import type { Contact, GivenContact } from '../../../base/contracts/contact.js';
 import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../../base/id/contact-id.js';
 import { idOfName, looksLikeName, quoteId } from '../../../base/id/name.js';
-import { misplacedAddress } from '../../../base/misplaced-address.js';
 import { wallClock } from '../../../base/runtime/wall-clock.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -50,8 +49,6 @@ export class ContactBuilder {
     if (id === self.contact.id)
       throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
     const encoded = this.#encodeWithoutAddress(id, this.#ownPartOf(id, input));
-    const misplaced = misplacedAddress(input);
-    if (misplaced !== undefined) this.#deps.reports.warn(misplaced);
     if (givenId(input) === id && looksLikeName(id)) {
       const detail = `the id "${id}" looks like a name, but find({ name }) will miss it: register { name: "${id}" }`;
       this.#deps.reports.warn(new DisgoverError('BAD_ID', detail));
