@@ -86,4 +86,4 @@ export { type MessageCarrier, MessageLink } from './base/links/message-link.js';
 export { WaitingFrames } from './base/links/waiting-frames.js';
 export { checkOptionNames, nearest, unknownName } from './base/option-names.js';
 export { canonicalJson, isSameJson, jsonBytesOf } from './base/wire/json.js';
-export { pemOf } from './io/files/pem.js';
+export { pemOf } from './io/sockets/pem.js';

@@ -4,9 +4,9 @@ import { limits } from '../base/limits.js';
 import { badOption, checkInteger } from '../base/option-checks.js';
 import { checkOptions, type Kinds } from '../base/option-kinds.js';
 import { checkOptionNames } from '../base/option-names.js';
-import type { AgentOptions } from './agent.js';
 import { checkScopes } from './http/guards/tokens.js';
 import type { HttpOptions } from './http/options.js';
+import type { AgentOptions } from './interface.js';
 
 const OPTIONS: Kinds<AgentOptions> = {
   node: 'object',

@@ -10,10 +10,10 @@ import { limits } from '../base/limits.js';
 import { checkOptions } from '../base/option-kinds.js';
 import { decodeText } from './files/decode-text.js';
 import { isMountedSecret } from './files/mounted-secret.js';
-import { CUT_OFF, hasIncompleteBlock, pemOf } from './files/pem.js';
 import { reasonOf } from './files/read-file.js';
 import { readSecretFile } from './files/read-secret-file.js';
 import { syncFolder } from './files/sync-folder.js';
+import { CUT_OFF, hasIncompleteBlock, pemOf } from './sockets/pem.js';
 
 export interface KeyFileOptions {
   /** Receives `ERR_KEY_FILE_PERMISSIONS` if other users can access the file, unless it is a mounted secret. The file is still used. */

@@ -2,9 +2,10 @@
 // that uses the library.
 
 import { createHash } from 'node:crypto';
-import { type Agent, type AgentOptions, type AgentPlatform, startAgentOn } from '../../src/agent/agent.js';
+import { type AgentPlatform, startAgentOn } from '../../src/agent/agent.js';
 import { makeApp } from '../../src/agent/http/app.js';
 import { Permits } from '../../src/agent/http/watch/permits.js';
+import type { Agent, AgentOptions } from '../../src/agent/index.js';
 import { Identity } from '../../src/base/identity/identity.js';
 import { limits } from '../../src/base/limits.js';
 import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';

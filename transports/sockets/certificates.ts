@@ -1,7 +1,7 @@
 // Validates keys and certificates, so that a mistake is reported at startup and not at the first connection.
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { CUT_OFF, hasIncompleteBlock } from '../../src/io/files/pem.js';
+import { CUT_OFF, hasIncompleteBlock } from '../../src/io/sockets/pem.js';
 import { certificateBlock, msUntil } from '../../src/io/sockets/trust-anchors.js';
 import { type DisgoverError, pemOf, quote, typeName } from '../../src/plugin.js';
 import { OptionError, refuseOption } from './option-checks.js';

@@ -4,8 +4,8 @@ import { X509Certificate } from 'node:crypto';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
 import { DisgoverError } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { checkWholePems } from '../../io/files/pem.js';
 import { TLS_OPTIONS } from '../../io/sockets/node-options.js';
+import { checkWholePems } from '../../io/sockets/pem.js';
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_TLS_KEY_MISMATCH`. */
 export function checkTls(tls: object): void {

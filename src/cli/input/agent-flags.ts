@@ -4,9 +4,9 @@
 import type { Command } from 'commander';
 import { checkNotEmpty, DisgoverError, quote } from '../../base/errors.js';
 import { AgentClient } from '../../client/index.js';
-import { pemOf } from '../../io/files/pem.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import { readTokenFile, tokenLines } from '../../io/files/token-file.js';
+import { pemOf } from '../../io/sockets/pem.js';
 import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 import { fetchByHttp } from '../requests/fetch-by-http.js';
 import { flag, timeoutFlag, tokenFlag } from './flags.js';

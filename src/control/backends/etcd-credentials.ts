@@ -6,8 +6,8 @@ import { resolve } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { DisgoverError, quote, typeName } from '../../base/errors.js';
 import { decodeText } from '../../io/files/decode-text.js';
-import { pemOf } from '../../io/files/pem.js';
 import { reasonOf } from '../../io/files/read-file.js';
+import { pemOf } from '../../io/sockets/pem.js';
 import { withTrustAnchors } from '../../io/sockets/trust-anchors.js';
 import type { EtcdOptions } from './etcd-options.js';
 

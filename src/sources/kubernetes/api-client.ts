@@ -4,7 +4,7 @@ import type { Agent, IncomingMessage } from 'node:http';
 import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import { tryJson } from '../../io/files/parse-json.js';
-import { checkWholePems } from '../../io/files/pem.js';
+import { checkWholePems } from '../../io/sockets/pem.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
 import type { Access } from './access.js';

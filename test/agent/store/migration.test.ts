@@ -4,8 +4,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type Agent, startAgentOn } from '../../../src/agent/agent.js';
+import { startAgentOn } from '../../../src/agent/agent.js';
 import { serveHttp } from '../../../src/agent/http/server.js';
+import type { Agent } from '../../../src/agent/index.js';
 import { FileStore } from '../../../src/agent/store/file-store.js';
 import { Directory } from '../../../src/cluster/directory/directory.js';
 import { type Contact, idOf } from '../../../src/index.js';

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { expect } from 'chai';
-import { hasIncompleteBlock, pemOf } from '../../../src/io/files/pem.js';
+import { hasIncompleteBlock, pemOf } from '../../../src/io/sockets/pem.js';
 import { pem } from '../../support/certificates.js';
 import { expectThrowsCode } from '../../support/expect-code.js';
 import { savedForms } from '../../support/saved-forms.js';
