@@ -15,7 +15,6 @@ import { checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { type Abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
 import { firstEvent } from '../../base/runtime/first-event.js';
-import { checkWeight } from '../../base/weight.js';
 import { Reader } from './feed.js';
 import { ANY_SERVICE, type ServiceList } from './service-list.js';
 
@@ -111,7 +110,6 @@ export class Services {
       ...(data !== undefined && { data }),
       service: name as string,
     };
-    checkWeight(contact);
     return (await this.#deps.register(contact, others)) as ServiceInstance<Data>;
   }
 

@@ -48,6 +48,13 @@ describe('a write with a mistake in its contact', () => {
       );
 
     it(
+      `is refused with strict: ${strict}: an instance with an invalid weight`,
+      withNodes({ strict }, async (host) => {
+        await expectCode(host.register({ service: 'web', data: { weight: 'heavy' } }), 'ERR_BAD_CONTACT');
+      }),
+    );
+
+    it(
       `is refused with strict: ${strict}: a renamed copy`,
       withNodes({ strict }, async (host) => {
         const first = await host.register({ name });

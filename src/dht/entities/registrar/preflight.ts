@@ -16,6 +16,7 @@ import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { idOfName } from '../../../base/id/name.js';
 import { limits } from '../../../base/limits.js';
+import { checkWeight } from '../../../base/weight.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { withTransportOf } from '../../arbitration/arbitrate.js';
 import { lacksAddressType } from '../../contact-input.js';
@@ -49,6 +50,7 @@ export class Preflight {
   /** Checks the argument of `register`, of which `input` is the encoded form. @throws `ERR_BAD_CONTACT`, `ERR_OPTION_IN_CONTACT`. */
   checkGiven(given: GivenContact, input: EncodedContact): void {
     checkContactFields(given);
+    checkWeight(given);
     // An edited copy of a contact still has its `transport`.
     if (!Object.hasOwn(given, 'transport') || lacksAddressType(given)) return;
     const mistake = this.#mistakeInCopy(input);
