@@ -38,8 +38,6 @@ export type ArbiterFunction<Data = unknown> = {
   mismatchOf?: (set: Contact, part: Contact) => string | undefined;
   /** Set by a `gSet` without bounds, and by `largeSetAt` of `withSets`: merges may exceed the size of a host's contact. */
   largeSet?: LargeSetRules;
-  /** Mistakes in the arbiter's options. A node reports them when it starts. */
-  warnings?: readonly string[];
   /** Set by `withSets`, so that `checkArbiter` can insist on merging two sets. */
   declaresSets?: boolean;
   /** Set by `compose`: the dotted paths of its fields, so that `checkArbiter` can try the rule of each. */

@@ -33,8 +33,6 @@ export class ContactBuilder {
   constructor(deps: RegistrarDeps, relays: Pick<Relays, 'addresses'>) {
     this.#deps = deps;
     this.#relays = relays;
-    for (const detail of deps.options.arbiter.warnings ?? [])
-      deps.reports.warn(new DisgoverError('BAD_OPTION', detail));
   }
 
   /**
