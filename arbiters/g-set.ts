@@ -54,7 +54,7 @@ export function gSet(options: GSetOptions): SharedArbiter {
   if (typeof leases !== 'boolean')
     throw new DisgoverError('BAD_OPTION', `gSet: leases must be a boolean, got ${typeName(leases)}`);
   const place = ['data', ...path.split('.')];
-  // A large set is described by its abridged bounds, which are all that releases up to 0.7 know.
+  // A large set is described by its abridged bounds, so that nodes with either bounds can share a group.
   const boundedRule = union(bounds);
   const description = `g-set ${canonicalText({ path, ...boundsOf(bounds) })}`;
 
