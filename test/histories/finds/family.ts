@@ -37,7 +37,7 @@ const actions: Record<Kind, Action> = { ...operations, ...directoryOperations, .
 
 export const finds: Family<FindScene> = {
   name: 'finds',
-  historyOf: (seed) => historyOf(seed),
+  historyOf,
   sceneOf: (history, print) => new FindScene(history, print),
 
   async begin(scene) {
@@ -59,4 +59,4 @@ export const finds: Family<FindScene> = {
   },
 };
 
-export const sets: Family<FindScene> = { ...finds, name: 'sets', historyOf: (seed) => historyOfSets(seed) };
+export const sets: Family<FindScene> = { ...finds, name: 'sets', historyOf: historyOfSets };

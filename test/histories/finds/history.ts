@@ -92,20 +92,16 @@ function roundOf(choose: Choose, arbiter: ArbiterName): PlannedStep<Kind>[] {
   ];
 }
 
-/** `isCurrent`: whether all nodes run this release. Only then are there `recentSteps`, reports of nodes, and fewer replicas than k. */
-export function historyOf(seed: number, isCurrent = true): FindHistory {
-  if (!isCurrent) return plainHistoryOf(seed);
+export function historyOf(seed: number): FindHistory {
   return variantOf(seed, { plain: 12, large: 2, prefixed: 1, merging: 1 });
 }
 
 /** A history whose arbiter merges. Half of them have large sets, and a third have a cluster. */
-export function historyOfSets(seed: number, isCurrent = true): FindHistory {
+export function historyOfSets(seed: number): FindHistory {
   const history = variantOf(seed, seed % 4 === 1 ? { scattered: 1 } : { small: 1, merging: 1, large: 2 });
   // The variants seldom choose these sizes, and never for a large set.
   const sized = { ...history, ...extremeSizes[seed % 20] };
-  // Earlier releases lack `largeSetAt`.
-  if (isCurrent && sized.arbiter === 'large set' && seed % 7 < 2)
-    sized.arbiter = 'large set of a custom arbiter';
+  if (sized.arbiter === 'large set' && seed % 7 < 2) sized.arbiter = 'large set of a custom arbiter';
   return seed % 3 === 0 ? inCluster(sized) : sized;
 }
 

@@ -7,8 +7,8 @@
 // So the host itself runs `arbiterAdmission` first, and tries its elements on the set that it has read from the holders.
 //
 // Invariant: a version that is refused here changes nothing, and its caller is told why. So a set without leases drops an
-// element only if a host did not see it full: it raced with others beyond the set's margin, reached no holder, or runs a
-// release up to 0.7. The holders then tell the element's host (`contacts/replicas.ts`).
+// element only if a host did not see it full: it raced with others beyond the set's margin, or reached no holder.
+// The holders then tell the element's host (`contacts/replicas.ts`).
 
 import { checkContactFields } from '../../../base/contact-fields.js';
 import type { GivenContact } from '../../../base/contracts/contact.js';

@@ -4,7 +4,7 @@
 // When the relays change, a contact gets their addresses and keeps its version. A holder replaces a host's own copy in
 // any case, and a later version could take back an id that has moved while we were cut off. Only these need a new version:
 // - a signed contact, also for each republish, since holders treat a repeated version as a replay;
-// - a contact whose old addresses a holder of an early release prefers.
+// - a contact that has lost to a holder's copy with its old addresses.
 
 import { Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
