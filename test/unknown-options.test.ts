@@ -138,6 +138,8 @@ const calls: Record<string, Call> = {
   withSets: (options) => withSets({}, () => undefined, options),
 
   joinCluster: (options) => onNode((node) => joinCluster(node, options)),
+  'cluster.list': (options) => agent.cluster.list(options),
+  'cluster.page': (options) => agent.cluster.page(options),
   'cluster.watch': (options) => agent.cluster.watch(options),
   'services.register': (options) => agent.cluster.services.register('db', options),
   'services.changed': (options) => agent.cluster.services.changed(-1, options),

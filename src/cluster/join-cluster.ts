@@ -5,7 +5,7 @@ import { asDisgoverError, DisgoverError, type ErrorCode } from '../base/errors.j
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { bareNameError, idIfBareName } from '../base/id/name.js';
 import { localViewOf } from '../base/local-view.js';
-import { checkOptionNames } from '../base/option-names.js';
+import { checkOptions } from '../base/option-kinds.js';
 import { abortable } from '../base/runtime/abort.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
@@ -308,7 +308,7 @@ export class Cluster {
 
   /** The contacts that living members have registered. A set without leases also has the elements of other hosts. */
   list(options: { readonly where?: (contact: Contact) => boolean } = {}): readonly Contact[] {
-    checkOptionNames('list', options, ['where']);
+    checkOptions('list', options, { where: 'function' });
     const { where = () => true } = options;
     return this.#list.contacts().filter(where);
   }
@@ -354,7 +354,7 @@ export class Cluster {
    * none. Only the last page has no `next`.
    */
   page(options: PageOptions = {}): Page {
-    checkOptionNames('page', options, ['after', 'limit', 'most', 'where']);
+    checkOptions('page', options, { after: 'string', limit: 'number', most: 'number', where: 'function' });
     return this.#list.page(options);
   }
 
