@@ -25,7 +25,7 @@ import type { AgentChange, Entry, HealthFilter } from './entry.js';
 import type { AgentWarning, Reloaded } from './operations.js';
 import { type CheckResult, type PutOptions, put, type Report } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
-import { warnOfBareName, warnOfMiss, warnOfRandomId } from './warnings.js';
+import { warnIfService, warnOfRandomId } from './warnings.js';
 import { type WatchOptions, watch } from './watch.js';
 
 export interface FindOptions extends HealthFilter, CallOptions {
@@ -37,7 +37,7 @@ export interface FindOptions extends HealthFilter, CallOptions {
   readonly maxAgeMs?: number;
   /**
    * Gets the agent's reason if there is no contact. By default the process warns once if a service has the
-   * name, or if the id looks like a bare name.
+   * name.
    */
   readonly onMiss?: (reason: string) => void;
 }
@@ -136,7 +136,7 @@ const DAY_MS = 86_400_000;
 /**
  * Asks one agent over HTTP. A call rejects with an `AgentError` if the agent refuses the request; with
  * DisgoverError `ERR_AGENT_NOT_RUNNING`, `ERR_TIMEOUT` or `ERR_VERSION_MISMATCH` if no valid answer comes;
- * with the signal's reason if the signal aborts.
+ * with the signal's reason if the signal aborts. An id that misses, but is a registered name, gives `ERR_BAD_ID`.
  */
 export class AgentClient {
   readonly #connection: Connection;
@@ -168,7 +168,7 @@ export class AgentClient {
     const maxAge = maxAgeMs === undefined ? undefined : `${Math.min(Math.ceil(maxAgeMs), DAY_MS)}ms`;
     const query = { fresh, alive, maxAge, health };
     return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, query), (miss) =>
-      onMiss === undefined ? warnOfMiss(id, miss) : onMiss?.(miss.message),
+      onMiss === undefined ? warnIfService(id, miss) : onMiss?.(miss.message),
     );
   }
 
@@ -243,7 +243,7 @@ export class AgentClient {
     checkCallOptions('deregister', options, 'all');
     const { all, ...call } = options;
     const query = { all: all || undefined };
-    return this.#isFound(id, `contacts/${segment(id)}`, { ...call, method: 'DELETE', query });
+    return this.#isFound(`contacts/${segment(id)}`, { ...call, method: 'DELETE', query });
   }
 
   /**
@@ -254,13 +254,13 @@ export class AgentClient {
     checkCallOptions('startMaintenance', options, 'reason');
     const { reason, ...call } = options;
     const path = `contacts/${segment(id)}/maintenance`;
-    return this.#isFound(id, path, { ...call, method: 'PUT', query: { reason: reason || undefined } });
+    return this.#isFound(path, { ...call, method: 'PUT', query: { reason: reason || undefined } });
   }
 
   /** Resolves and rejects as `startMaintenance`. */
   async endMaintenance(id: IdInput, call: CallOptions = {}): Promise<boolean> {
     checkCallOptions('endMaintenance', call);
-    return this.#isFound(id, `contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' });
+    return this.#isFound(`contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' });
   }
 
   /** Takes all present and later contacts of this agent out of lists and finds. Needs the scope `write`. */
@@ -293,15 +293,13 @@ export class AgentClient {
   /** The checks of a contact. Undefined unless this agent hosts it. */
   async checks(id: IdInput, call: CallOptions = {}): Promise<readonly CheckResult[] | undefined> {
     checkCallOptions('checks', call);
-    return unlessUnknown(this.#field(`contacts/${segment(id)}/checks`, 'checks', call), () =>
-      warnOfBareName(id),
-    );
+    return unlessUnknown(this.#field(`contacts/${segment(id)}/checks`, 'checks', call));
   }
 
   /** Sets the status of a TTL check until the next report or renewal. False if this agent lacks it. */
   async report(id: IdInput, report: Report, call: CallOptions = {}): Promise<boolean> {
     checkCallOptions('report', call);
-    return this.#isFound(id, `contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report });
+    return this.#isFound(`contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report });
   }
 
   async services(options: HealthFilter & CallOptions = {}): Promise<readonly ServiceSummary[]> {
@@ -458,10 +456,8 @@ export class AgentClient {
   }
 
   /** Resolves to false if the agent lacks the contact. */
-  async #isFound(id: IdInput, path: string, request: Request): Promise<boolean> {
-    return (
-      (await unlessUnknown(this.#connection.exchange(path, request), () => warnOfBareName(id))) !== undefined
-    );
+  async #isFound(path: string, request: Request): Promise<boolean> {
+    return (await unlessUnknown(this.#connection.exchange(path, request))) !== undefined;
   }
 
   /** Sends the time limit along, so that the agent can answer how far the lookup came. */

@@ -2,7 +2,7 @@
 
 import { DisgoverError, quote } from '../base/errors.js';
 import { contactIdOf, type IdInput } from '../base/id/contact-id.js';
-import { bareNameText, looksLikeName, nameMeantBy } from '../base/id/name.js';
+import { nameMeantBy } from '../base/id/name.js';
 import { warnOnce } from '../base/process-warnings.js';
 import { type AgentError, NameOfService } from './agent-error.js';
 
@@ -18,17 +18,11 @@ export function warnOfRandomId(
   onWarning(new DisgoverError('UNKNOWN_FIELD', detail));
 }
 
-/** Call it if no contact has the id. */
-export function warnOfBareName(given: IdInput): void {
-  if (typeof given === 'string' && looksLikeName(contactIdOf(given)))
-    warnOnce(new DisgoverError('NOT_FOUND', bareNameText(given)));
-}
-
-export function warnOfMiss(given: IdInput, miss: AgentError): void {
-  if (miss instanceof NameOfService) {
-    const id = contactIdOf(given);
-    const name = quote(nameMeantBy(id) ?? id);
-    const detail = `no entity has the name ${name}, but a service has: call instances(${name})`;
-    warnOnce(new DisgoverError('NOT_FOUND', detail));
-  } else warnOfBareName(given);
+/** The answer is right, but the caller has probably meant the service. */
+export function warnIfService(given: IdInput, miss: AgentError): void {
+  if (!(miss instanceof NameOfService)) return;
+  const id = contactIdOf(given);
+  const name = quote(nameMeantBy(id) ?? id);
+  const detail = `no entity has the name ${name}, but a service has: call instances(${name})`;
+  warnOnce(new DisgoverError('NOT_FOUND', detail));
 }

@@ -54,7 +54,7 @@ describe('AgentClient', () => {
     await expectCode(client.find(id, { maxAgeMs: -1 }), 'ERR_BAD_DURATION');
   });
 
-  it('warns once of a miss if a service has the name, or if the id looks like a name', async () => {
+  it('warns once of a miss if a service has the name', async () => {
     await client.put(printer);
     const warnings: string[] = [];
     const reasons: string[] = [];
@@ -71,7 +71,6 @@ describe('AgentClient', () => {
     }
     expect(warnings).to.deep.equal([
       'NOT_FOUND: no entity has the name "printing", but a service has: call instances("printing")',
-      'NOT_FOUND: no contact has the id "mail", which looks like a name: pass { name: "mail" }',
     ]);
     expect(reasons).to.deep.equal([
       'CONTACT_NOT_FOUND: no contact has the id printing; for a name ask /v1/names/printing; a service has this name: ask /v1/services/printing',

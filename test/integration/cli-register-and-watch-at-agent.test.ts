@@ -101,6 +101,35 @@ describe('disgover beside an agent', () => {
     expect(await json('find', '--name', 'a')).to.include({ data: 1 });
   });
 
+  it('refuses a registered name in place of an id, unless it also names instances', async () => {
+    const client = new AgentClient(url);
+    await client.put({ name: 'mail', data: 1 });
+    for (const { code, stderr } of [
+      await ask('find', 'mail'),
+      await ask('deregister', 'mail'),
+      await ask('maintenance', 'on', 'mail'),
+      await runQuickly('find', 'mail', '--seed', seed),
+    ]) {
+      expect(stderr).to.match(/^BAD_ID: .*: give --name "mail"$/m);
+      expect(code).to.equal(65);
+    }
+    await client.put({ service: 'mail' });
+    expect((await ask('maintenance', 'on', 'mail')).code).to.equal(0);
+    expect(await client.instances('mail')).to.deep.equal([]);
+  });
+
+  it('takes a field checks of an instance for its health checks', async () => {
+    const { stderr } = await ask(
+      'register',
+      '--service',
+      'web',
+      '--data',
+      '{"port": 80, "checks": "daily"}',
+      '--detach',
+    );
+    expect(stderr).to.match(/^BAD_CHECK: .*put your own fields into data/);
+  });
+
   it('registers several checks, which take reports', async () => {
     const client = new AgentClient({ url });
     const checks = ['--check', seed, '--check', seed, '--check', '{"id": "queue", "ttl": 600}'];

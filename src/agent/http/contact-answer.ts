@@ -9,6 +9,7 @@ import { etagOf } from '../registry/contact-versions.js';
 import type { WriteOptions } from '../registry/preconditions.js';
 import { describeHealth } from '../registry/record.js';
 import { JSON_HEADERS, json, NameOfService, type Reply, reply, textOfJson } from './answer.js';
+import { refuseIfListedName } from './bare-name.js';
 import type { Call } from './call.js';
 import { type HealthQuery, shownContact } from './shown.js';
 
@@ -20,7 +21,7 @@ interface Written {
 /** The text is cached as long as the contact object lives, because the same contacts are requested often. */
 const written = new WeakMap<Contact, Written>();
 
-/** @throws DisgoverError `ERR_CONTACT_NOT_FOUND`. */
+/** @throws DisgoverError `ERR_CONTACT_NOT_FOUND`, `ERR_BAD_ID`. */
 export function contactAnswer(
   call: Pick<Call, 'header' | 'id' | 'name'>,
   cluster: Cluster,
@@ -57,19 +58,18 @@ function textOf(contact: Contact): Written {
   return { text, headers };
 }
 
-export function notFound(
-  { id, name }: Pick<Call, 'id' | 'name'>,
-  { services }: Cluster,
-  health?: Health,
-): DisgoverError {
+/** @throws as `refuseIfListedName`. */
+export function notFound(call: Pick<Call, 'id' | 'name'>, cluster: Cluster, health?: Health): DisgoverError {
+  const { id, name } = call;
   if (health !== undefined)
     return new DisgoverError('CONTACT_NOT_FOUND', `${quote(nameOf(id) ?? id)} ${describeHealth(health)}`);
+  refuseIfListedName(call, cluster);
   const hints = [name === '' ? `no contact has the id ${id}` : `no contact has the name ${quote(name)}`];
   // A short name such as `mail` is also valid base64, so it was read as an id.
   if (name === '' && /^\w{1,16}$/.test(id) && nameOf(id) === undefined)
     hints.push(`for a name ask /v1/names/${id}`);
   const meant = nameMeantBy(id);
-  if (meant === undefined || services.find(meant).length === 0)
+  if (meant === undefined || cluster.services.find(meant).length === 0)
     return new DisgoverError('CONTACT_NOT_FOUND', hints.join('; '));
   hints.push(`a service has this name: ask /v1/services/${encodeURIComponent(meant)}`);
   return new NameOfService('CONTACT_NOT_FOUND', hints.join('; '));

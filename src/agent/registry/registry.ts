@@ -176,7 +176,7 @@ export class Registry implements RowListener {
   /** As `node.find`. Without other nodes, a lone node's list is complete, and a tombstone proves an unlisted id absent. */
   async find(id: ContactId, options: FindOptions): Promise<Contact | undefined> {
     const { node, rows } = this.#deps;
-    // The id is passed as bytes. As text, a client's bare name would cause a warning in the agent's log.
+    // As text, the id might be taken for a name. Only a route knows whether it can be one.
     const found = await node.find(bytesOfContactId(id), options).catch((error) => {
       const listed = this.get(id);
       const isDeleted = listed === undefined && rows.rules.tombstones.of(id).length > 0;

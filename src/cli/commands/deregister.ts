@@ -1,7 +1,6 @@
 // `disgover deregister`: withdraws an entity, whichever agent hosts it.
 
 import type { Command } from 'commander';
-import { bytesOfContactId } from '../../base/id/contact-id.js';
 import type { ContactId } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
@@ -26,8 +25,7 @@ export function define(command: Command, context: Context): void {
   addAgentFlags(command).action(async (id: string | undefined, { name, all, ...flags }: Flags) => {
     const target = targetOf(id, name);
     await askOnlyAgent(flags, context, async (agent, call) => {
-      // As bytes, the id causes no warning of the client. This command explains a miss itself.
-      if (!(await agent.deregister(bytesOfContactId(target), { ...call, all })))
+      if (!(await agent.deregister(target, { ...call, all })))
         throw notFound(target, await missAtAgent(agent, target, call));
     });
     context.output.result({ id: target }, () => [`withdrawn ${idText(target)}`]);

@@ -2,7 +2,7 @@
 
 import { Argument, type Command } from 'commander';
 import { DisgoverError, quote, Refusal } from '../../base/errors.js';
-import { bytesOfContactId, checkContactId } from '../../base/id/contact-id.js';
+import { checkContactId } from '../../base/id/contact-id.js';
 import { nameMeantBy } from '../../base/id/name.js';
 import type { Contact, ContactId } from '../../client/index.js';
 import type { Context } from '../context.js';
@@ -55,17 +55,16 @@ export function define(command: Command, context: Context): void {
           await (isOn ? agent.startAgentMaintenance({ ...call, reason }) : agent.endAgentMaintenance(call));
           return print({}, ['the agent']);
         }
-        // As bytes, the id causes no warning of the client. It may also be the name of a service.
         const set = (target: ContactId) =>
-          isOn
-            ? agent.startMaintenance(bytesOfContactId(target), { ...call, reason })
-            : agent.endMaintenance(bytesOfContactId(target), call);
+          isOn ? agent.startMaintenance(target, { ...call, reason }) : agent.endMaintenance(target, call);
         const entity = name ?? checkContactId(id);
-        if (!(entity instanceof Refusal) && (await set(entity)))
-          return print({ id: entity }, [idText(entity)]);
+        // The argument may also name instances, even if an entity has the same name.
+        const outcome = entity instanceof Refusal ? false : await set(entity).catch(keepIfName);
+        if (outcome === true) return print({ id: entity }, [idText(entity as ContactId)]);
         const text = service ?? id ?? nameMeantBy(name as ContactId) ?? '';
         const instances = instancesNamed(await agent.hosted(call), text, service === undefined);
         if (instances.length === 0) {
+          if (outcome) throw outcome;
           if (!(entity instanceof Refusal)) throw notFound(entity, await missAtAgent(agent, entity, call));
           throw new NegativeAnswer(
             'NOT_FOUND',
@@ -85,4 +84,10 @@ export function define(command: Command, context: Context): void {
 function instancesNamed(hosted: readonly Contact[], text: string, mayBeId: boolean): readonly Contact[] {
   const withId = hosted.filter(({ service, data }) => service !== undefined && Object(data).id === text);
   return mayBeId && withId.length > 0 ? withId : hosted.filter(({ service }) => service === text);
+}
+
+/** Returns the agent's refusal of a name in place of an id, and throws any other error. */
+function keepIfName(error: unknown): DisgoverError {
+  if (error instanceof DisgoverError && error.code === 'ERR_BAD_ID') return error;
+  throw error;
 }

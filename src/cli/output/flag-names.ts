@@ -14,6 +14,7 @@ export function inFlags(message: string): string {
     .replace(/(?<= )maxSessions\b/, '--max-sessions')
     .replace(/(?<= maxLeaseMs: )\d+/g, (ms) => `${Number(ms) / 1_000}s`)
     .replace(/(?<= )maxLeaseMs\b/g, '--max-lease')
+    .replace(/(?<=is a registered name: )pass \{ name: ("[^"]*") \}.*/, 'give --name $1')
     .replace('join the cluster, or ask an agent', 'use --agent, or another --group for a claim')
     .replace('start all with the same arbiter', 'give all the same --arbiter');
 }

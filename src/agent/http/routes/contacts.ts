@@ -10,6 +10,7 @@ import { etagOf } from '../../registry/contact-versions.js';
 import { instanceOf } from '../../registry/instances.js';
 import type { WriteOptions } from '../../registry/preconditions.js';
 import { json, type Reply, reply } from '../answer.js';
+import { idAsName, nameInPlaceOfId, refuseIfListedName } from '../bare-name.js';
 import { parseEntity } from '../body.js';
 import type { Call } from '../call.js';
 import { conditionOf, contactAnswer, notFound } from '../contact-answer.js';
@@ -101,6 +102,15 @@ async function put(
   return json(shownContact(contact), headers, isNew ? 201 : 200);
 }
 
+/** Resolves to false if there is no such entity. A delete also knows the entities outside the list. */
+async function withdraw(call: Call, { registry }: HttpDeps, all: boolean | undefined): Promise<boolean> {
+  const options = optionsOf(call);
+  if (await registry.delete(call.id, { ...options, all })) return true;
+  const nameId = options.handle === undefined ? idAsName(call) : undefined;
+  if (nameId && (await registry.find(nameId, { signal: call.signal }))) throw nameInPlaceOfId(call);
+  return false;
+}
+
 export async function noContent(
   call: Call,
   cluster: HttpDeps['cluster'],
@@ -134,8 +144,7 @@ const changes: readonly Route[] = [
       'Withdraws an entity, also one that another agent hosts. Takes `If-Match` and `X-Disgover-Handle`.',
     query: { all: yes("Without a handle: delete all clients of this agent's part of a set.") },
     answers: { 204: { description: 'The entity is withdrawn.' } },
-    run: (call, { registry, cluster }) =>
-      noContent(call, cluster, registry.delete(call.id, { ...optionsOf(call), all: call.query.all })),
+    run: (call, deps) => noContent(call, deps.cluster, withdraw(call, deps, call.query.all)),
   }),
   route('GET', '/v1/contacts/:id/handle', {
     summary:
@@ -153,9 +162,11 @@ const changes: readonly Route[] = [
       'Length of the lease in seconds, and its expiry as Unix time in seconds.',
       object({ ttl: count, expires: count }),
     ),
-    run: async (call, { registry }) => {
+    run: async (call, { registry, cluster }) => {
       const lease = await registry.renew(call.id, optionsOf(call));
       if (lease !== undefined) return json(lease);
+      // With a handle, the id is that of an earlier put, which its client will repeat.
+      if (call.header('x-disgover-handle') === undefined) refuseIfListedName(call, cluster);
       throw new DisgoverError(
         'CONTACT_NOT_FOUND',
         `${call.name || call.id} has no lease or TTL check here: register it again`,

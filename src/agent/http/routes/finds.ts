@@ -5,6 +5,7 @@ import { bytesOfContactId } from '../../../base/id/contact-id.js';
 import { defined } from '../../defined.js';
 import type { AgentDeps } from '../../deps.js';
 import { json, type Reply } from '../answer.js';
+import { idAsName, nameInPlaceOfId } from '../bare-name.js';
 import type { Call } from '../call.js';
 import { contactAnswer } from '../contact-answer.js';
 import { duration, health, yes } from '../query.js';
@@ -37,10 +38,14 @@ function isAnsweredByHealth({ id, query }: Call<Query>, { cluster, registry }: A
   return cluster.healthOf(id) !== undefined && (query.health === 'failing' || !registry.hasFailingPart(id));
 }
 
-async function foundOutside(call: Call<Query>, { registry, cluster }: AgentDeps): Promise<Reply> {
+async function foundOutside(call: Call<Query>, { registry, cluster, runtime }: AgentDeps): Promise<Reply> {
   const { fresh = false, alive = false, maxAge, timeout } = call.query;
+  const from = runtime.now();
   const options = defined({ signal: call.signal, fresh, alive, maxAgeMs: maxAge, timeoutMs: timeout });
   const contact = await registry.find(call.id, options);
+  const nameId = contact === undefined ? idAsName(call) : undefined;
+  const timeLeft = timeout !== undefined && { timeoutMs: Math.max(1, timeout - (runtime.now() - from)) };
+  if (nameId && (await registry.find(nameId, { ...options, ...timeLeft }))) throw nameInPlaceOfId(call);
   return contactAnswer(call, cluster, contact, call.query.health);
 }
 

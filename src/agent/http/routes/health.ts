@@ -2,10 +2,12 @@
 
 import { DisgoverError, quote, shown } from '../../../base/errors.js';
 import { unknownName } from '../../../base/option-names.js';
+import type { Cluster } from '../../../cluster/index.js';
 import { kindOf, PROBED_KINDS, STATUSES, targetOf } from '../../registry/check.js';
 import type { CheckState, Report } from '../../registry/check-state.js';
 import { checksOf } from '../../registry/record.js';
 import { json, reply } from '../answer.js';
+import { refuseIfListedName } from '../bare-name.js';
 import type { Call } from '../call.js';
 import { text as textParameter } from '../query.js';
 import { ok, type Route, route } from '../route.js';
@@ -48,7 +50,9 @@ function readReport(body: Readonly<Record<string, unknown>>): Report {
   );
 }
 
-function notHere(call: Call, what: string): DisgoverError {
+/** @throws as `refuseIfListedName`. */
+function notHere(call: Call, cluster: Cluster, what: string): DisgoverError {
+  refuseIfListedName(call, cluster);
   return new DisgoverError(
     'CONTACT_NOT_FOUND',
     `${quote(call.name || call.id)} has no ${what} at this agent`,
@@ -59,9 +63,9 @@ const ofEntities: readonly Route[] = [
   route('GET', '/v1/contacts/:id/checks', {
     summary: 'The checks of an entity of this agent.',
     answers: ok('In the order of the put.', object({ checks: listOf(checkSchema) })),
-    run: (call, { registry }) => {
+    run: (call, { registry, cluster }) => {
       const record = registry.record(call.id);
-      if (record === undefined) throw notHere(call, 'registration');
+      if (record === undefined) throw notHere(call, cluster, 'registration');
       return json({ checks: checksOf(record)?.map(shownCheck) ?? [] });
     },
   }),
@@ -73,11 +77,15 @@ const ofEntities: readonly Route[] = [
       'output?': text,
     }),
     answers: { 204: { description: 'The check has the status.' } },
-    run: async (call, { registry }) => {
+    run: async (call, { registry, cluster }) => {
       const report = readReport(call.body());
       if (await registry.report(call.id, report, { ...optionsOf(call), needsTtl: true }))
         return reply(null, {}, 204);
-      throw notHere(call, report.check === undefined ? 'TTL check' : `TTL check ${quote(report.check)}`);
+      throw notHere(
+        call,
+        cluster,
+        report.check === undefined ? 'TTL check' : `TTL check ${quote(report.check)}`,
+      );
     },
   }),
   route('PUT', '/v1/contacts/:id/maintenance', {
