@@ -118,6 +118,15 @@ describe('disgover beside an agent', () => {
     expect(await client.instances('mail')).to.deep.equal([]);
   });
 
+  it('keeps the checks of the JSON, with or without --check', async () => {
+    const data = ['--data', '{"name": "a", "checks": [{"ttl": 600}]}', '--detach'];
+    const kinds = async () => (await new AgentClient(url).checks({ name: 'a' }))?.map(({ kind }) => kind);
+    await ask('register', ...data);
+    expect(await kinds()).to.deep.equal(['ttl']);
+    await ask('register', ...data, '--check', seed);
+    expect(await kinds()).to.deep.equal(['ttl', 'tcp']);
+  });
+
   it('takes a field checks of an instance for its health checks', async () => {
     const { stderr } = await ask(
       'register',

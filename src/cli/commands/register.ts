@@ -98,7 +98,9 @@ export function define(command: Command, context: Context): void {
       if (asksNetwork(flags, {}))
         throw new DisgoverError('BAD_OPTION', 'only --claim works without an agent');
       const contact = service === undefined ? given : { ...given, service };
-      const checks = await checksOf(checkFlags);
+      const added = await checksOf(checkFlags);
+      // The option replaces the contact's own `checks`.
+      const checks = added.length > 0 ? ([contact.checks ?? [], added].flat() as Check[]) : undefined;
       await askOnlyAgent(flags, context, async (agent, call) => {
         const onWarning = ({ message }: DisgoverError) => output.notice(`warning: ${message}`);
         const terms = { ...call, checks, standby, onWarning };
@@ -110,7 +112,7 @@ export function define(command: Command, context: Context): void {
         output.result(entry, detach ? contactLines : () => [`registered ${what}, until this command ends`]);
         // The registration goes on even if this question fails.
         const health =
-          checks.length > 0 && (await healthAtAgent(agent, entry.id, call).catch(() => undefined));
+          added.length > 0 && (await healthAtAgent(agent, entry.id, call).catch(() => undefined));
         if (health) output.notice(failingText(entry.id, health));
         await registration?.ended.catch((error) => {
           if (!(error instanceof DisgoverError) || error.fault !== 'SUPERSEDED') throw error;
