@@ -3,6 +3,7 @@
 import type { MemoryAddress as Address, Attach, MemoryNetwork } from '../base/contracts/memory-network.js';
 import type { Timer } from '../base/contracts/runtime.js';
 import { shown } from '../base/errors.js';
+import { mark } from '../base/mark.js';
 import { badOption } from '../base/option-checks.js';
 import { checkOptions } from '../base/option-kinds.js';
 import { type HostTraffic, SimulatedHost } from './host.js';
@@ -261,6 +262,8 @@ export class SimulatedNetwork implements MemoryNetwork {
     };
     const isCut = this.#isCut(near);
     const isLost = source.at.isFrozen || source.at.isSilent || (isCut && this.#atCut === 'silent');
+    mark('a dial across a partition fails with an unknown error', () => isCut && this.#atCut === 'error');
+    mark('a dial across a partition is accepted and hung up', () => isCut && this.#atCut === 'hang-up');
     if (!isLost) underWay = this.#depart(near, isCut ? blocked : arrived);
     return () => {
       isGivenUp = true;

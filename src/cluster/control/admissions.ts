@@ -4,6 +4,7 @@ import type { Contact } from '../../base/contracts/contact.js';
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { ErrorCode } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { mark } from '../../base/mark.js';
 import { Alarms } from '../../base/runtime/alarms.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Batch } from '../directory/batch.js';
@@ -269,7 +270,10 @@ export class Admissions {
     // Peers that have lost their leader wait for admission themselves. A controller that can found a control
     // plane must not wait for them.
     const mayFound = authority !== undefined && decisions.system === undefined;
-    const counts = (pass: Pass | undefined) => pass !== undefined && !(mayFound && pass.isLeaderless);
+    const counts = (pass: Pass | undefined) => {
+      mark('a new controller meets a pass without a leader', () => mayFound && pass?.isLeaderless);
+      return pass !== undefined && !(mayFound && pass.isLeaderless);
+    };
     return host()
       .peers()
       .some(({ id }) => counts(this.gate.passOf(id as ContactId)));

@@ -5,6 +5,7 @@
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, detailOf } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { mark } from '../../base/mark.js';
 import { AbortScope } from '../../base/runtime/abort.js';
 import { jittered } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -81,6 +82,7 @@ export class Founding {
       await found();
     } catch (error) {
       if (!(error instanceof DisgoverError) || error.fault !== 'CONTROL_UNAVAILABLE') throw error;
+      mark('an attempt to found fails after the control plane has turned up', () => this.#deps.isSettled());
       // The controller may have found a control plane in its store meanwhile, and has then reported that.
       if (this.#isOver) return;
       onFailed(detailOf(error));

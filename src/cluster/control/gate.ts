@@ -4,6 +4,7 @@
 import type { Admission } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { MOST_SESSIONS } from '../../base/limits.js';
+import { mark } from '../../base/mark.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { areRelated, type Decisions } from './decisions.js';
 import { greetingOf, type Pass, passIn, VERSION } from './greeting.js';
@@ -123,6 +124,10 @@ export class Gate {
   }
 
   get #hasPass(): boolean {
+    mark(
+      'a refused node shows no pass although its decisions admit it',
+      () => this.#deps.isRefused() && this.hasCurrentDecisions && this.isAdmitted(this.#deps.own),
+    );
     return this.hasCurrentDecisions && this.isAdmitted(this.#deps.own) && !this.#deps.isRefused();
   }
 
@@ -151,6 +156,10 @@ export class Gate {
    */
   #isUninformed(greeting: Uint8Array): boolean {
     if (this.#hasPass) return this.#early.has(greeting);
+    mark(
+      'a guest connects to a controller that has decisions but no pass',
+      () => this.#deps.isController && this.#deps.decisions.system,
+    );
     if (this.#deps.isController) this.#early.add(greeting);
     return false;
   }

@@ -5,6 +5,7 @@ import { asDisgoverError, DisgoverError, detailOf } from '../../base/errors.js';
 import { base64Of } from '../../base/id/base64.js';
 import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import { mark } from '../../base/mark.js';
 import { checkInteger } from '../../base/option-checks.js';
 import { checkOptions } from '../../base/option-kinds.js';
 import { AbortScope } from '../../base/runtime/abort.js';
@@ -406,6 +407,13 @@ export class ControlLog {
   #isFulfilled(request: EpochRequest): boolean {
     const { epoch, cluster, former } = this.decided;
     const wanted = request.former.filter((id) => id !== cluster).slice(0, limits.formerClusters);
+    mark(
+      'a new epoch lacks an earlier one of the requested former clusters',
+      () =>
+        epoch > request.above &&
+        wanted.some((id) => !former.includes(id)) &&
+        [cluster, ...former].includes(request.former[0] as string),
+    );
     return epoch > request.above && wanted.every((id) => former.includes(id));
   }
 

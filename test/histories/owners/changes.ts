@@ -1,6 +1,7 @@
 // What happens to the processes of a history: deploys, scaling, crashes, pauses and cuts. Most changes run beside
 // the next steps until they have ended.
 
+import { mark } from '../../../src/base/mark.js';
 import { type Choose, some } from '../../support/choose.js';
 import { AT_ONCE_MS, claim, passivate, stopActor, termsOf } from './calls.js';
 import { type Absence, absencesOf, BUSY_MS, RELEASE_MS } from './facts.js';
@@ -155,6 +156,12 @@ export const changes: Record<Change, Action> = {
     const gapMs = choose([0, 0, 5, 100]);
     if (victims.length === 0) return;
     scene.note(undefined, `nodes ${slotsOf(victims)} close, ${gapMs} ms apart`);
+    mark(
+      'most nodes close while another one is absent',
+      () =>
+        victims.length > scene.running.length / 2 &&
+        scene.running.some((one) => !victims.includes(one) && absencesOf(one, scene.now).length > 0),
+    );
     for (const victim of victims) victim.isLeaving = true;
     scene.during(async () => {
       await Promise.all(

@@ -24,7 +24,8 @@ export const flags = {
   shrink: integer(0, 1_000, 'wrong histories that are shrunk and told, one of each kind', 3),
   trace: flag('print each step, and between them the logs, and the checks or the control state'),
   save: file('where the history of --seed is saved; only this history runs'),
-  replay: text('a file of --save, which runs instead of random histories'),
+  replay: text('a file of --save, which runs instead of random histories and prints its marks'),
+  mark: text('the mark that a saved history must reach; by itself, looks for a seed that reaches it'),
   json: file('where the figures are written'),
 };
 

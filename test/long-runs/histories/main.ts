@@ -13,7 +13,7 @@ export { flags } from './flags.js';
 
 export async function run(given: Parameters): Promise<void> {
   const parameters = { ...given, seed: given.from ?? given.seed };
-  if (parameters.save !== undefined || parameters.replay !== undefined) return runSaved(parameters);
+  if ((parameters.save ?? parameters.replay ?? parameters.mark) !== undefined) return runSaved(parameters);
   if (parameters.released !== undefined) {
     await runMixed(parameters, parameters.released);
     return;

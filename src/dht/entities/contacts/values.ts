@@ -1,6 +1,7 @@
 // The value of an id is the arbiter's result for the copies of its hosts. All nodes give the copies to the
 // arbiter in one order, so they agree even if the arbiter lets the candidate win a tie.
 
+import { mark } from '../../../base/mark.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Admission } from '../../arbitration/admission.js';
 import type { Arbitration } from '../../arbitration/arbitrate.js';
@@ -79,7 +80,12 @@ export class Values {
       return { ...bestOfAll, silent: 'host' };
     // The members that an unresponsive host has added stay in a set: with leases, until its registration expires.
     const isLeased = this.#deps.arbitration.isLeasedSet(bestOfAll.contact);
+    mark('a set with leases has a silent host, beside signed names', () => isLeased && this.#deps.admission);
     if (isLeased ? aliveOnly : !bestOfAll.isMerge) return this.arbitrate(responsiveCopies);
+    mark(
+      "a silent host's elements stay in a set of which no merge is at hand",
+      () => !isLeased && ![...responsiveCopies, ...silentCopies].some(({ isMerge }) => isMerge),
+    );
     // The unresponsive hosts' old confirmations would make the whole set look stale. So the set takes its status
     // and confirmation time from the responsive hosts alone.
     const isIncomplete = isLeased || responsiveCopies.some(({ silent }) => silent !== undefined);
@@ -160,6 +166,10 @@ export class Values {
     // An id that has merged stays a set. Any peer can label a contact as merged, so our own arbiter must have merged too.
     const { arbitration } = this.#deps;
     const hasMerged = copies.some(({ isMerge }) => isMerge) && arbitration.isKnownToMerge(bestCopy.contact);
+    mark(
+      "an undeclared set stays one although a host's contact has all its elements",
+      () => hasMerged && this.mayBeSet(bestCopy),
+    );
     return hasMerged && this.mayBeSet(bestCopy);
   }
 
@@ -171,6 +181,10 @@ export class Values {
   ): boolean {
     const isSigned = this.#deps.admission?.isSigned(bestCopy.contact.id) === true;
     if (responsiveCopies.length === 0) return true;
+    mark(
+      'a silent host loses an unsigned name, beside signed ones',
+      () => !isSigned && this.#deps.admission && silentCopies.includes(bestCopy),
+    );
     if (!isSigned) return false;
     // The owner's latest signed version wins even if only unresponsive hosts have it.
     const hasResponsiveHost = responsiveCopies.some(({ contact }) => contact.equals(bestCopy.contact));

@@ -3,6 +3,7 @@
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
+import { mark } from '../../../base/mark.js';
 import { AbortScope } from '../../../base/runtime/abort.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../../base/runtime/semaphore.js';
@@ -137,8 +138,10 @@ export class Winners {
     return this.confirmWinner(id).then(async (isSuperseded) => {
       // A former holder gets no updates from us, so it may still return elements that we have removed from the
       // set. This find makes it ask us for the current version.
-      if (this.#cachedSetHasRemovedElements(replacedVersion))
+      if (this.#cachedSetHasRemovedElements(replacedVersion)) {
+        mark('a find after register still has the replaced part of a set');
         await this.#deps.finder.findCopy(id, reads.current).catch(() => {});
+      }
       return isSuperseded;
     });
   }

@@ -9,6 +9,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { compareDistance } from '../../../base/id/distance.js';
 import type { Key } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
+import { mark } from '../../../base/mark.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { haveSameAddresses, placeTextOf } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -162,7 +163,10 @@ export class Peers {
     for (const session of pool.active()) {
       const peer = session.peer as EncodedContact;
       const mayBeListed = !session.isDialled && !session.isGuest && peer.addresses.length > 0;
-      if (mayBeListed && routing.couldAdd(peer) && !routing.hasJustFailed(peer)) this.#offerToTable(session);
+      if (mayBeListed && routing.couldAdd(peer) && !routing.hasJustFailed(peer)) {
+        mark('a connected peer that the table lacks is offered to it again');
+        this.#offerToTable(session);
+      }
     }
   }
 
@@ -187,6 +191,10 @@ export class Peers {
     if (!isAcceptedPeer) return false;
     const isFirstAnswer = session.isDialled && !session.hasAnswered;
     if (isFirstAnswer) return true;
+    mark(
+      'a node with an empty table gets a response over an old session',
+      () => session.hasAnswered && wasReachedAtOwnAddress(session) && this.#deps.routing.size === 0,
+    );
     // The table can lack a connected peer, for example if the peer connected before it was allowed to join.
     return wasReachedAtOwnAddress(session) && this.#deps.routing.couldAdd(session.peer as EncodedContact);
   }
@@ -267,9 +275,22 @@ export class Peers {
     const waitMs = Math.max(roundTrip.deadlineMs, roundTrip.fewMs(ROUND_TRIPS_OF_FIRST_PING));
     const evidence = await Promise.race([
       this.ping(contact).then(() => undefined, evidenceOf),
-      alarms.sleep(waitMs).then(() => 'silent'),
+      alarms.sleep(waitMs).then(() => {
+        mark(
+          'a goodbye without a key counts before the ping has failed',
+          () =>
+            !pool.getActive(contact) &&
+            this.#deps.routing.has(contact) &&
+            !this.#deps.routing.hasJustFailed(contact),
+        );
+        return 'silent';
+      }),
     ]);
     const hasReturned = pool.getActive(contact) !== undefined;
+    mark(
+      'a goodbye without a key counts because the next ping fails without a refusal',
+      () => evidence === 'silent' && !hasReturned,
+    );
     if ((evidence === 'silent' || evidence === 'exited') && !hasReturned) this.#acceptGoodbye(contact);
   }
 

@@ -9,6 +9,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { bucketIndex, compareDistance } from '../../../base/id/distance.js';
 import type { Key } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
+import { mark } from '../../../base/mark.js';
 import type { Alarm } from '../../../base/runtime/alarms.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { jittered } from '../../../base/runtime/random.js';
@@ -299,6 +300,7 @@ export class Routing implements CheckedTable {
 
   /** Pings the k closest nodes, so that those which have left are no longer named to others. */
   checkNeighbours(): void {
+    mark('a node checks its neighbours after a pause');
     for (const node of this.closest(this.#deps.own, this.#deps.k)) this.#checks.queueLivenessCheck(node);
   }
 

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { DisgoverError } from '../../../../src/base/errors.js';
+import { mark } from '../../../../src/base/mark.js';
 import type { Machine } from '../../../support/agent-machines.js';
 import type { Choose } from '../../../support/choose.js';
 import { changes, start, stop } from '../changes.js';
@@ -112,6 +113,7 @@ function newDisk(scene: AgentScene, machine: Machine): void {
 function moveToSeed(controllers: readonly Machine[], members: readonly Machine[]): void {
   const isSeed = ({ slot, port }: Machine) => members.some(({ seedPorts }) => seedPorts[slot] === port);
   if (controllers.some(isSeed)) return;
+  mark('a controller without its disk is moved back to the address of a seed', () => members.length > 0);
   for (const machine of controllers) machine.port = members[0]?.seedPorts[machine.slot] ?? machine.port;
 }
 

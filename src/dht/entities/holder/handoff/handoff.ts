@@ -31,6 +31,7 @@
 import { Refusal } from '../../../../base/errors.js';
 import { closestOf } from '../../../../base/id/closest-list.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
+import { mark } from '../../../../base/mark.js';
 import type { Patience } from '../../../../base/runtime/patience.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Unsure } from '../../../../base/wire/messages.js';
@@ -281,6 +282,7 @@ export class Handoff {
   #greetAllBut(known: ReadonlySet<ContactId>): Promise<unknown> | undefined {
     const { routing, pool, client } = this.#deps;
     const nodes = [...routing.contacts()].filter((node) => !known.has(node.id) && !pool.getActive(node));
+    mark('a closing node greets one that it has met during its handoff', () => nodes.length > 0);
     return this.#awaitGreetings(nodes.map((node) => client.ping(node, node.idBytes)));
   }
 

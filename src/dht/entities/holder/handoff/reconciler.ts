@@ -16,6 +16,7 @@ import type { ContactId } from '../../../../base/id/contact-id.js';
 import { keyOfId } from '../../../../base/id/key.js';
 import { prefixOf } from '../../../../base/id/prefix.js';
 import { limits } from '../../../../base/limits.js';
+import { mark } from '../../../../base/mark.js';
 import { LatestMap } from '../../../../base/runtime/latest-map.js';
 import { LazyMap } from '../../../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
@@ -134,6 +135,9 @@ export class Reconciler {
 
   #takeChanges(): Changes {
     const joins = this.#waitingJoins().filter(({ node }) => this.#isInTable(node));
+    mark('a newcomer is verified long after it has fetched its replicas', () =>
+      joins.some(({ node }) => isIn(this.#fetchers.newcomers, node)),
+    );
     for (const join of joins) join.isServed = true;
     const departed = [...this.#departed.values()].filter((node) => !this.#isInTable(node));
     this.#departed.clear();
@@ -227,12 +231,24 @@ export class Reconciler {
     const isNew = (node: EncodedContact) => isIn(joined, node) || !holdersWithDeparted.includes(node);
     const newHolders = holders.filter((node) => node !== self && isNew(node));
     if (newHolders.length === 0) return [];
+    mark('a failing holder hides that the next node lacks the copy', () =>
+      newHolders.some(
+        (node) =>
+          !isIn(joined, node) &&
+          holdersAmong(key, copies, [...nodes, ...departed], this.#deps).includes(node),
+      ),
+    );
     const nodesBefore = [...nodes.filter((node) => !isIn(joined, node)), ...departed];
     // A node that a newcomer has pushed out is not counted on. If we are that node, we may be the only one near the newcomer.
     const senders = holdersAmong(key, copies, nodesBefore, this.#deps).filter(
       (node) => node === self || (holders.includes(node) && !isNew(node) && !isIn(settling, node)),
     );
     const senderCount = replicas.length > 1 ? SENDERS_PER_SET : 1;
+    mark('a holder replaces departed ones that were all far from it', () => {
+      const { routing, options } = this.#deps;
+      const near = closestOf(self.key, [...departed, ...routing.contacts()], 3 * options.replicas);
+      return joined.length === 0 && senders.includes(self) && !departed.some((node) => near.includes(node));
+    });
     return newHolders.filter((node) => closestOf(node.key, senders, senderCount).includes(self));
   }
 

@@ -12,6 +12,7 @@
 import type { Contact } from '../../../../base/contracts/contact.js';
 import { DisgoverError, type FaultCode } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
+import { mark } from '../../../../base/mark.js';
 import { withResolvers } from '../../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { RoundTrip } from '../../../../net/session/round-trip.js';
@@ -96,13 +97,17 @@ export class Acquisition {
     if (majority.isAlone) return true;
     for (const pauseMs of RETRY_PAUSES_MS) {
       if (!this.#shouldRepeatAnnounce(lost)) break;
+      mark('a claim repeats its announce because most holders have not verified its host');
       registrar.triggers.onDeferred(id);
       await Promise.race([this.#storedByHalf.promise, this.#refused.promise, alarms.sleep(pauseMs)]);
     }
     // If no holder has responded, or most may still drop our contact, we cannot count on other claimants being
     // kept out.
     if (this.#receipts.size === 0 || this.#areMostHoldersVerifyingUs) return false;
-    if (this.win !== undefined && this.mayHaveLostReservations) return this.win.voteAgain();
+    if (this.win !== undefined && this.mayHaveLostReservations) {
+      mark("a won claim's announce outlasts its reservations");
+      return this.win.voteAgain();
+    }
     // Finishing in time proves nothing by itself: behind a proxy, requests across a partition fail at once.
     const holders = this.win?.holders?.slice(0, options.replicas);
     if (finishedInTime && holders?.every((holder) => this.#receipts.has(holder.id))) return true;

@@ -1,6 +1,7 @@
 // Starts this node's ballots. The node votes on its own claim first, and then asks the others (`ballot.ts`).
 
 import type { ContactId } from '../../../../base/id/contact-id.js';
+import { mark } from '../../../../base/mark.js';
 import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
 import type { Majority } from '../../../kademlia/majority/majority.js';
 import type { GroupSize } from '../group/group-size.js';
@@ -21,7 +22,7 @@ export type BallotsDeps = MajorityBallotDeps &
     readonly majority: Pick<Majority, 'isAlone'>;
     readonly groupSize: Pick<GroupSize, 'isForming' | 'reachesQuorum'>;
     readonly groupTerms: Pick<GroupTerms, 'doAllPledge'> | undefined;
-    readonly unevenPartitions: Pick<UnevenPartitions, 'mayHideOwner'>;
+    readonly unevenPartitions: Pick<UnevenPartitions, 'mayHideOwner' | 'missesFew'>;
     readonly reservations: Pick<Reservations, 'vote'> | undefined;
     readonly blockingCopies: Pick<BlockingCopies, 'vote'>;
   };
@@ -65,6 +66,10 @@ export class Ballots {
     const { groupSize, groupTerms, unevenPartitions } = this.#deps;
     // This also applies where pledges decide: a claimant without a quorum must not take pledges that a rival needs.
     if (!(await groupSize.reachesQuorum())) return 'noQuorum';
+    mark(
+      'a ballot with pledges does not wait for missing or returned nodes',
+      () => groupTerms?.doAllPledge && !unevenPartitions.missesFew(),
+    );
     return !groupTerms?.doAllPledge && (await unevenPartitions.mayHideOwner()) ? 'uneven' : undefined;
   }
 

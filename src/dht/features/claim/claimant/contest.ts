@@ -2,6 +2,7 @@
 // find if the id may already have a host (`owner-search.ts`). `rounds.ts` decides what follows the find.
 
 import { DisgoverError } from '../../../../base/errors.js';
+import { mark } from '../../../../base/mark.js';
 import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
@@ -452,7 +453,10 @@ export class Contest {
       if (groupTerms?.doAllPledge && pledge?.hasAsked === false && !this.#signal.aborted) pledge.ask();
     });
     if (pledge === undefined || !(ballot instanceof Promise)) return ballot;
-    const alarm = alarms.after(PLEDGES_WAIT_MS, () => pledge.stopAsking());
+    const alarm = alarms.after(PLEDGES_WAIT_MS, () => {
+      mark('a claimant gives its pledges back during a slow ballot', () => pledge.hasAsked);
+      pledge.stopAsking();
+    });
     return ballot.finally(() => alarm.cancel());
   }
 

@@ -2,6 +2,7 @@
 // on the other side of a partition. So it keeps its place in the count, and the claimant needs a majority.
 
 import type { ContactId } from '../../../../base/id/contact-id.js';
+import { mark } from '../../../../base/mark.js';
 import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Majority } from '../../../kademlia/majority/majority.js';
@@ -36,6 +37,17 @@ export class MajorityBallot extends Ballot {
     const uncounted = askedVoters.filter((node) => !isAmong(voters, node));
     const missing = rollCall.missing();
     const silentVoters = [...voters, ...uncounted].filter((voter) => isAmong(missing, voter));
+    mark(
+      'a ballot waits for the last surviving holder',
+      () => this.dead.stamp === NO_STAMP && askedVoters.length > 0 && rollCall.areSurvivorsSilent(),
+    );
+    mark(
+      'a takeover waits for the last surviving holder',
+      () =>
+        this.dead.stamp > NO_STAMP &&
+        askedVoters.length > 0 &&
+        rollCall.areSurvivorsSilent(this.dead.owner?.contact),
+    );
     // A takeover waits for survivors too, because its copy may be a former holder's, and its owner long replaced.
     if (askedVoters.length === 0 || rollCall.areSurvivorsSilent(this.dead.owner?.contact)) return 'undecided';
     const votes = voters.map((voter) => this.voteOf(voter));

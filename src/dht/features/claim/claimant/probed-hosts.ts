@@ -26,6 +26,7 @@
 
 import { DisgoverError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
+import { mark } from '../../../../base/mark.js';
 import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
 import { LazyMap } from '../../../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
@@ -488,6 +489,10 @@ function wasRegisteredDuringSilence(copy: HostCopy, host: SilentHost): boolean {
   // `seenAt` alone is no proof: a node that forwards between two transports reports every copy as just confirmed.
   // So we also require a registration that is newer than any we have seen from this host.
   const isNewRegistration = copy.stamp > host.newestStamp;
+  mark(
+    'a known copy of a silent host looks newly confirmed',
+    () => wasConfirmedDuringSilence && !isNewRegistration,
+  );
   return wasConfirmedDuringSilence && isNewRegistration;
 }
 

@@ -13,6 +13,7 @@
 import type { Reporter } from '../../../../base/conditions.js';
 import { DisgoverError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
+import { mark } from '../../../../base/mark.js';
 import { LatestMap } from '../../../../base/runtime/latest-map.js';
 import { placeTextOf } from '../../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
@@ -161,6 +162,16 @@ export class GroupSize {
     const isNew = ({ id }: EncodedContact) => (this.#addedAt.get(id) ?? -Infinity) > metBy;
     // A valid group has fewer than twice the quorum, but the table may still list as many former nodes.
     const nodes = routing.closest(self.contact.key, 4 * options.quorum).filter((node) => !isNew(node));
+    mark('a quorum with pledges needs new nodes while another node is silent', () => {
+      const isOld = ({ id }: EncodedContact) =>
+        (this.#addedAt.get(id) ?? -Infinity) <= options.runtime.now() - NEW_NODE_MS;
+      const silent = liveness.recentlySilentNodes();
+      return (
+        !mayMissOwner &&
+        silent.length > 0 &&
+        nodes.filter((node) => isOld(node) && !silent.includes(node)).length < needed
+      );
+    });
     const since = options.runtime.now() - RECENT_RESPONSE_MS;
     const isReached = (node: EncodedContact) => liveness.reachedAt(node) >= since;
     const isEnough = () => nodes.filter(isReached).length >= needed;

@@ -50,7 +50,7 @@ export class UnevenPartitions {
 
   /** Whether a ballot must wait. Never rejects. */
   mayHideOwner(): boolean | Promise<boolean> {
-    return !this.#missesFew() && this.#check();
+    return !this.missesFew() && this.#check();
   }
 
   /** The fewest nodes that can hide an owner. In a larger group, half of `k` can be all holders on one side. */
@@ -59,7 +59,7 @@ export class UnevenPartitions {
     return Math.min(replicas, Math.ceil(k / 2));
   }
 
-  #missesFew(): boolean {
+  missesFew(): boolean {
     return this.#missedNodes().length + this.#returnedNodes().length < this.#holderCount;
   }
 
@@ -78,7 +78,7 @@ export class UnevenPartitions {
   async #check(): Promise<boolean> {
     const { routing, options, self } = this.#deps;
     const responders = await this.#pingAll();
-    if (this.#missesFew()) return false;
+    if (this.missesFew()) return false;
     const returned = this.#returnedNodes();
     const steadyCount =
       responders.filter(({ id }) => !returned.includes(id)).length + (self.isClientOnly ? 0 : 1);
@@ -99,7 +99,7 @@ export class UnevenPartitions {
       .filter((node) => !responds(node))
       .map((node) => majority.ping(node));
     await new Promise((resolve) => {
-      for (const ping of pings) void ping.then(() => this.#missesFew() && resolve(undefined));
+      for (const ping of pings) void ping.then(() => this.missesFew() && resolve(undefined));
       void Promise.all(pings).then(resolve);
     });
     return [...routing.contacts()].filter(responds);

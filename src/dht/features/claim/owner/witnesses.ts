@@ -12,6 +12,7 @@
 // the older nodes, which may have become a minority.
 
 import { closestOf } from '../../../../base/id/closest-list.js';
+import { mark } from '../../../../base/mark.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../../../entities/deps.js';
 import type { Registrar } from '../../../entities/registrar/registrar.js';
@@ -64,6 +65,7 @@ export class Witnesses {
   thatCountedAt(time: number): Witnesses {
     const nodes = this.#nodes.filter((node) => !this.#deps.liveness.isSilentTooLong(node, time));
     if (nodes.length === this.#nodes.length) return this;
+    mark('a new lease goes without the vanished witnesses of an older one');
     const copy = new Witnesses(this.#deps);
     copy.#nodes = nodes;
     copy.reachedAt = this.reachedAt;
@@ -138,6 +140,10 @@ export class Witnesses {
   #enoughReachedAt(): number {
     // If no response is needed, each attempt counts as a renewal. Returning the current time would be wrong: a
     // paused process must lose its lease, because new nodes may have joined and taken over meanwhile.
+    mark(
+      'an owner has lost its last witness, and needs none',
+      () => this.#needed === 0 && this.#formerNodes.length > 0,
+    );
     if (this.#needed === 0) return this.pingedAt;
     const lastNeeded = this.#nodes[this.#needed - 1];
     return lastNeeded === undefined ? NEVER : this.#deps.liveness.reachedAt(lastNeeded);

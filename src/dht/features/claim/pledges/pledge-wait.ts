@@ -9,6 +9,7 @@
 // When a book has just expired, or the nodes have just come of age, a new process lets the others go first. It may be in a crash loop,
 // and each of its short turns would cost another lease without an owner.
 
+import { mark } from '../../../../base/mark.js';
 import type { Abortable } from '../../../../base/runtime/abort.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
 import type { RoundTrip } from '../../../../net/session/round-trip.js';
@@ -59,7 +60,10 @@ export class PledgeWait {
     const { options, roundTrip } = this.#deps;
     // A request only for the end of the owner's pledges may be granted, too. So a new process sends none before its turn.
     const turnAt = (owner.seenAt ?? Number.NEGATIVE_INFINITY) + leaseMs + this.#headStartMs;
-    if (this.#headStartMs > 0 && options.runtime.now() < turnAt) return turnAt;
+    if (this.#headStartMs > 0 && options.runtime.now() < turnAt) {
+      mark('a new process asks for no pledges before its turn');
+      return turnAt;
+    }
     const refusalMs = await this.#askForRefusalMs(signal);
     const now = options.runtime.now();
     this.#vote = { stamp, at: now };
@@ -132,6 +136,10 @@ export class PledgeWait {
   #turnAfter(refusalMs: number): number {
     const { options, roundTrip } = this.#deps;
     const spreadMs = roundTrip.fewMs(SPREAD_ROUND_TRIPS) * randomFraction(options.runtime);
+    mark(
+      'a new process lets the other claimants go first when the refusals end',
+      () => this.#headStartMs > 0,
+    );
     return refusalMs + spreadMs + this.#headStartMs;
   }
 
@@ -140,6 +148,10 @@ export class PledgeWait {
     const waitedMs = this.#deps.options.runtime.now() - this.#startedAt;
     // The hosts of a group that starts are all new. They have waited for the nodes, and must get equal shares.
     const isLatecomer = waitedMs - maturityMs < this.#headStartMs;
+    mark(
+      'a new process lets the others go first when a quorum has just come of age',
+      () => isLatecomer && maturityMs < this.#headStartMs && msSinceExpiry >= this.#headStartMs,
+    );
     return this.#headStartMs - Math.min(msSinceExpiry, isLatecomer ? maturityMs : Infinity);
   }
 

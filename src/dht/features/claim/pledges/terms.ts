@@ -5,6 +5,7 @@ import type { Reporter } from '../../../../base/conditions.js';
 import { DisgoverError } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { limits } from '../../../../base/limits.js';
+import { mark } from '../../../../base/mark.js';
 import { LatestMap } from '../../../../base/runtime/latest-map.js';
 import { placeTextOf, processOf } from '../../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
@@ -50,6 +51,16 @@ export class GroupTerms {
     const hasBeenSmall =
       this.#isUpToDate && this.#deps.options.runtime.now() >= this.#smallSince + maxLeaseMs;
     const quorums = peers.map(({ quorum }) => quorum);
+    mark(
+      "a small group goes on without a peer's larger quorum",
+      () => hasBeenSmall && quorums.some((quorum) => quorum > this.#own.quorum),
+    );
+    mark(
+      "a peer's larger quorum stays although its connections are refused",
+      () =>
+        !hasBeenSmall &&
+        peers.some(({ node, quorum }) => quorum > this.#own.quorum && this.#deps.liveness.isSurelyGone(node)),
+    );
     return { quorum: quorumInForce(this.#own.quorum, quorums, hasBeenSmall), maxLeaseMs };
   }
 
