@@ -1,10 +1,22 @@
 // Warns of calls with which the caller has probably meant something else.
 
+import { warn } from '#platform';
 import { DisgoverError, quote } from '../base/errors.js';
 import { contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { nameMeantBy } from '../base/id/name.js';
-import { warnOnce } from '../base/process-warnings.js';
+import { limits } from '../base/limits.js';
 import { type AgentError, NameOfService } from './agent-error.js';
+
+// The messages of each code. Each list is bounded by limits.warningsOfACode.
+const warned = new Map<string, readonly string[]>();
+
+/** Emits a process warning, once for each message. */
+function warnOnce({ message, code }: DisgoverError): void {
+  const messages = warned.get(code) ?? [];
+  if (messages.includes(message) || messages.length >= limits.warningsOfACode) return;
+  warned.set(code, [...messages, message]);
+  warn(message, code, undefined);
+}
 
 /** Call it once the contact is registered. The field may also be meant for an arbiter, so this is no error. */
 export function warnOfRandomId(

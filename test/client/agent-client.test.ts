@@ -1,9 +1,11 @@
 import { expect } from 'chai';
 import { type Agent, startAgent } from '../../src/agent/index.js';
+import { limits } from '../../src/base/limits.js';
 import { AgentClient, AgentError, type ClusterChange, type Entry, idOf } from '../../src/client/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
+import { warningsDuring } from '../support/process-warnings.js';
 
 const id = idOf('printer');
 const printer = { name: 'printer', service: 'printing', data: { room: 7 } };
@@ -76,6 +78,17 @@ describe('AgentClient', () => {
       'CONTACT_NOT_FOUND: no contact has the id printing; for a name ask /v1/names/printing; a service has this name: ask /v1/services/printing',
       'CONTACT_NOT_FOUND: no contact has the id cHJpbnRpbmc=; a service has this name: ask /v1/services/printing',
     ]);
+  });
+
+  it('warns of a text field in a contact that gets a random id, once each and a bounded number of times', async () => {
+    const warnings = await warningsDuring(async () => {
+      await client.put({ service: 'db', zone: 'a' });
+      for (let i = 0; i < 4 * limits.warningsOfACode; i++) await client.put({ [`title${i >> 1}`]: 'db' });
+    });
+    expect(warnings[0]?.message).to.include('"title0" but no name or id');
+    expect(new Set(warnings.map(String)).size)
+      .to.equal(warnings.length)
+      .and.equal(limits.warningsOfACode);
   });
 
   it('takes the lease of a registration from the contact, unless an option gives it', async () => {

@@ -57,6 +57,14 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
+    'refuses a node for which the rule returns nothing',
+    controlled(async (world) => {
+      await world.begin({ control: world.controller({ admit: () => undefined as never }) });
+      await expectCode(world.join('b', ['a']), 'ERR_NOT_ADMITTED');
+    }),
+  );
+
+  it(
     'is joined through a member that is not a controller',
     controlled(async (world) => {
       await world.begin();
