@@ -3,9 +3,8 @@
 // In TOML, a key belongs to the last `[table]` above it. Most tables refuse keys that they do not know, but those such as
 // `[tags]` take any. So `secret_file = "…"` at the end of a file would become a tag, and protect nothing.
 
-import { badOption } from '../../base/option-checks.js';
 import { keyNames } from './keys.js';
-import type { Problem } from './problem.js';
+import { textOfPlace } from './problem.js';
 import { checkKeys, serviceKeys } from './services.js';
 
 const FREE_FORM =
@@ -15,8 +14,8 @@ const OF_DATA = ['address', 'url', 'port', 'weight', 'tags', 'meta', 'locality']
 /** Too common as the name of a label. */
 const USUAL_LABELS = ['name', 'id'];
 
-/** A problem for each misplaced key. `lines` has the line of each value by its path. */
-export function misplacedKeys(file: string, text: string, lines: ReadonlyMap<string, number>): Problem[] {
+/** A note for each misplaced key. `lines` has the line of each value by its path. */
+export function misplacedKeys(file: string, text: string, lines: ReadonlyMap<string, number>): string[] {
   const texts = text.split('\n');
   return [...lines].flatMap(([path, line]) => {
     const [, table, key = ''] = FREE_FORM.exec(path.replace(/\[\d+\]/g, '')) ?? [];
@@ -25,8 +24,7 @@ export function misplacedKeys(file: string, text: string, lines: ReadonlyMap<str
     const home = table !== undefined && isBare ? homeOf(key, table) : undefined;
     if (home === undefined) return [];
     const advice = `move it ${home}, or write "${key}" in quotes if it belongs here`;
-    const fault = badOption(`${key} has no effect as a setting, because it is below [${table}]: ${advice}`);
-    return { fault, place: { name: '', file, line } };
+    return `${textOfPlace({ name: '', file, line })}: ${key} has no effect as a setting, because it is below [${table}]: ${advice}`;
   });
 }
 

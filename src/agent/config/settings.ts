@@ -75,7 +75,7 @@ class Reader implements ReadSettings {
     for (const { fault, line } of faults)
       this.problems.push({ fault, place: { name: '', file: path, line } });
     const lines = linesOfToml(readable);
-    this.problems.push(...misplacedKeys(path, readable, lines));
+    this.notes.push(...misplacedKeys(path, readable, lines));
     const placeOf = (name: string): Place => {
       const line = lines.get(name) ?? lines.get(name.replace(/\[.*/, ''));
       return { name, file: path, ...(line !== undefined && { line }) };

@@ -16,11 +16,11 @@ describe('a setting below a free-form table', () => {
     [`${service('a')}[service.locality]`, 'group', 'above the first [table]'],
     [`${service('a')}${check}[service.check.headers]`, 'interval', 'directly below [[service.check]]'],
   ] as const)
-    it(`is refused with its place: ${key} below ${table.split('\n').at(-1)}`, async () => {
-      const problems = await problemsOf({ 'a.toml': `${table}\n${key} = "x"\n` });
-      expect(problems).to.have.length(1);
-      expect(problems[0])
-        .to.include(`a.toml:${table.split('\n').length + 1}: BAD_OPTION: ${key} has no effect`)
+    it(`is named with its place: ${key} below ${table.split('\n').at(-1)}`, async () => {
+      const notes = await notesOf(`${table}\n${key} = "x"\n`);
+      expect(notes).to.have.length(1);
+      expect(notes[0])
+        .to.include(`a.toml:${table.split('\n').length + 1}: ${key} has no effect`)
         .and.include(home);
     });
 
