@@ -1,7 +1,8 @@
 // The request that registers a contact, and the types of its checks.
 
 import type { ContactArgument } from '../base/contracts/contact.js';
-import type { DisgoverError } from '../base/errors.js';
+import { DisgoverError, quoteThrown } from '../base/errors.js';
+import { limits } from '../base/limits.js';
 import { isSuperseded } from './agent-error.js';
 import type { CallOptions, Connection } from './connection.js';
 import type { Entry } from './entry.js';
@@ -96,7 +97,7 @@ export interface Registered {
 
 /**
  * `given`: the headers of the registration that this put repeats, or `first` if it begins one.
- * @throws as `Connection.json`.
+ * @throws DisgoverError `ERR_CONTACT_TOO_LARGE`, `ERR_NOT_SERIALIZABLE`; as `Connection.json`.
  */
 export async function put(
   connection: Connection,
@@ -104,6 +105,7 @@ export async function put(
   { check, checks, standby, signal, timeoutMs = connection.timeoutMs }: PutOptions,
   given: Registered['headers'] | 'first' = {},
 ): Promise<Registered> {
+  checkSendable(input);
   const body = { ...input, ...(check && { check }), ...(checks && { checks }), ...(standby && { standby }) };
   const deadline = new Deadline(signal);
   deadline.set(timeoutMs, `no response from ${connection.address}`);
@@ -122,5 +124,22 @@ export async function put(
     return { contact: { ...fields, id: first.id } as Entry, headers: first.headers };
   } finally {
     deadline.clear();
+  }
+}
+
+/** The agent checks the rest. But a huge contact could fill this process's memory before it gets there. */
+function checkSendable(contact: unknown): void {
+  let room: number = limits.http.bodyBytes;
+  const count = (_key: string, value: unknown) => {
+    room -= typeof value === 'string' ? value.length : 1;
+    if (room >= 0) return value;
+    const detail = `more than ${limits.http.bodyBytes} B, and a contact may have ${limits.contactBytes} B`;
+    throw new DisgoverError('CONTACT_TOO_LARGE', detail);
+  };
+  try {
+    JSON.stringify(contact, count);
+  } catch (cause) {
+    if (cause instanceof DisgoverError) throw cause;
+    throw new DisgoverError('NOT_SERIALIZABLE', `the contact is not JSON: ${quoteThrown(cause)}`, { cause });
   }
 }

@@ -56,6 +56,16 @@ describe('AgentClient', () => {
     await expectCode(client.find(id, { maxAgeMs: -1 }), 'ERR_BAD_DURATION');
   });
 
+  it('refuses a huge contact before it writes the request', async () => {
+    const data = [1, 2, 3, 4].reduce<unknown>((inner) => Array(250).fill(inner), 0);
+    await expectCode(client.put({ name: 'grid', data }), 'ERR_CONTACT_TOO_LARGE');
+    await expectCode(client.register({ name: 'grid', data }), 'ERR_CONTACT_TOO_LARGE');
+  });
+
+  it('blames the contact, and not the agent, for a value that is not JSON', async () => {
+    await expectCode(client.put({ name: 'counter', data: 5n }), 'ERR_NOT_SERIALIZABLE');
+  });
+
   it('warns once of a miss if a service has the name', async () => {
     await client.put(printer);
     const warnings: string[] = [];
