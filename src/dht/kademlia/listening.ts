@@ -19,8 +19,7 @@ export interface ListeningParts {
   merger: Merger;
 }
 
-/** Only the version for pages returns a promise. */
-export function addListeningParts(client: Kademlia): void | Promise<void> {
+export async function addListeningParts(client: Kademlia): Promise<void> {
   const node = client as Kademlia & ListeningParts;
   node.joiners = new Joiners(node);
   node.ownPort = new OwnPort(node);
