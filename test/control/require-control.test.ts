@@ -16,7 +16,7 @@ describe('a member with requireControl', () => {
       const b = await world.join('b', [], { requireControl: true });
       await world.group.get('b').register({ id: idOf('inner') });
       const x = await world.join('x', ['b']);
-      await world.group.get('x').register({ id: idOf('outer') });
+      await expectCode(world.group.get('x').register({ id: idOf('outer') }), 'ERR_UNCONFIRMED');
       await world.runtime.sleep(30_000);
       expect([listed(b), listed(x)]).to.deep.equal([['inner'], ['outer']]);
       expect(b.control.state).to.equal('guest');
