@@ -1,12 +1,13 @@
 // Random histories in which two hosts with different keys register one signed name. The reference model: the name
-// belongs to the key that had it first, until an hour after its withdrawal. Then the other key gets it, if its host
-// still wants it.
+// belongs to the key that had it first, until an hour after its withdrawal. Until then, each call of the other key
+// is refused and leaves nothing behind.
 
 import { expect } from 'chai';
 import { signed } from '../../arbiters/signed.js';
 import { Identity } from '../../src/base/identity/identity.js';
 import { limits } from '../../src/base/limits.js';
 import type { Disgover } from '../../src/index.js';
+import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 import { sized } from '../support/size.js';
@@ -17,8 +18,8 @@ const STEPS = 16;
 class History {
   readonly nodes: SimulatedGroup;
   readonly steps: string[] = [];
-  /** The data that each host has registered last, unless it has unregistered the name since. */
-  readonly wanted: { owner?: string | undefined; rival?: string | undefined } = {};
+  /** The data that the owner has registered last, unless it has unregistered the name since. */
+  ownersData: string | undefined;
   #started = 0;
 
   constructor(seed: number, replicas: number) {
@@ -33,12 +34,13 @@ class History {
 
   async register(host: 'owner' | 'rival'): Promise<void> {
     const data = `${host} ${this.steps.length}`;
-    this.wanted[host] = data;
-    await this.nodes.get(host).register({ id, data });
+    const call = this.nodes.get(host).register({ id, data });
+    if (host === 'owner') this.ownersData = data;
+    await (host === 'owner' ? call : expectCode(call, 'ERR_ID_KEY_MISMATCH'));
   }
 
   async unregister(host: 'owner' | 'rival'): Promise<void> {
-    this.wanted[host] = undefined;
+    if (host === 'owner') this.ownersData = undefined;
     await this.nodes.get(host).unregister(id);
   }
 
@@ -54,9 +56,8 @@ class History {
       'time passes': () => runtime.sleep(runtime.integer(180_000)),
       // Withdrawals are not handed to new holders, so nodes join only while the name has a contact.
       'a node joins, and the rival registers at once': () =>
-        this.wanted.owner &&
-        this.start().then(() => this.register('rival').then(() => runtime.sleep(40_000))),
-      'a node joins': () => this.wanted.owner && this.start().then(() => runtime.sleep(40_000)),
+        this.ownersData && this.start().then(() => this.register('rival').then(() => runtime.sleep(40_000))),
+      'a node joins': () => this.ownersData && this.start().then(() => runtime.sleep(40_000)),
     };
     const choices = Object.entries(actions);
     const [title, act] = choices[runtime.integer(choices.length)] as [string, () => unknown];
@@ -75,7 +76,7 @@ class History {
 describe('a signed name that two keys register', () => {
   const seeds = Array.from({ length: sized(1, 8) }, (_, i) => i + 1);
   for (const seed of seeds)
-    it(`stays with the first key, and passes to the other when it is free (seed ${seed}) @slow`, () => {
+    it(`stays with the first key, and the other can have it once it is free (seed ${seed}) @slow`, () => {
       const [size, replicas] = [
         [22, 3],
         [3, 20],
@@ -83,7 +84,7 @@ describe('a signed name that two keys register', () => {
         [3, 20],
       ][seed % 4] as [number, number];
       const history = new History(seed, replicas);
-      const { nodes, wanted } = history;
+      const { nodes } = history;
       const story = async () => {
         await history.start('owner');
         for (let i = 0; i < size; i++) await history.start();
@@ -92,11 +93,13 @@ describe('a signed name that two keys register', () => {
         await history.start('rival', seed % 3 !== 0);
         for (let i = 0; i < STEPS; i++) {
           await history.step();
-          await history.expectEverywhere(wanted.owner);
+          await history.expectEverywhere(history.ownersData);
         }
         await history.unregister('owner');
         await nodes.runtime.sleep(limits.registrationMs + 2 * limits.republishMs);
-        await history.expectEverywhere(wanted.rival);
+        await history.expectEverywhere(undefined);
+        await nodes.get('rival').register({ id, data: 'rival' });
+        await history.expectEverywhere('rival');
       };
       return nodes.run(story, { maxMs: 4 * limits.registrationMs });
     });
