@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
+import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
@@ -22,8 +23,8 @@ describe('an entity that has moved while the only known holder was cut off', () 
       expect(await asker.find(id)).to.deep.equal(old);
       nodes.cutOff('a', { from: ['c'] });
       nodes.kill('b');
-      await to.register({ id });
-      await nodes.runtime.sleep(20_000);
+      await expectCode(to.register({ id }, { timeoutMs: 20_000 }), 'ERR_UNCONFIRMED');
+      await nodes.runtime.sleep(5_000);
       asker.unreachable(old);
       expect((await asker.find(id))?.transport).to.deep.equal(to.contact.transport);
     });

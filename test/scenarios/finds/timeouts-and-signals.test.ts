@@ -107,7 +107,8 @@ async function durationOf(
   await nodes.run(async () => {
     const entity = await prepare(nodes);
     const node = nodes.get('asker');
-    await node.register({ id: own });
+    // It stays in effect if it is unconfirmed.
+    await Promise.allSettled([node.register({ id: own })]);
     nodes.pause('host');
     const scene = {
       nodes,

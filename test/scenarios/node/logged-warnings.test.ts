@@ -241,7 +241,7 @@ describe('the log of a node', () => {
     observe(
       async ({ nodes, conditions }) => {
         const data = 'x'.repeat(2_500);
-        await Promise.all(namesOf(3_000).map((name) => nodes.get('node-0').register({ name, data })));
+        await Promise.allSettled(namesOf(3_000).map((name) => nodes.get('node-0').register({ name, data })));
         expect(conditions()).to.include('storeFull');
         const claims = namesOf(5).map((name) => claimAll(nodes, 'node-0', [`new ${name}`]));
         const errors = await Promise.all(claims.map((claim) => claim.then(() => '', String)));

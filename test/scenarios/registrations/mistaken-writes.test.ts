@@ -63,14 +63,6 @@ describe('a write with a mistake in its contact', () => {
     );
 
     it(
-      `is refused with strict: ${strict}: a set with leases that is written back`,
-      withNodes({ strict, ...gSet({ path: 'jobs', leases: true }) }, async (host) => {
-        const set = await host.register({ name, data: { jobs: ['a'] } });
-        await expectCode(host.register({ ...set, data: { jobs: ['a', 'b'] } }), 'ERR_BAD_CONTACT');
-      }),
-    );
-
-    it(
       `is not unregister({ id }), which ends any version with strict: ${strict}`,
       withNodes({ strict }, async (host, other) => {
         for (const data of [1, 2]) await host.register({ name, data });
@@ -79,6 +71,14 @@ describe('a write with a mistake in its contact', () => {
       }),
     );
   }
+
+  it(
+    'is refused if it writes back a set with leases',
+    withNodes(gSet({ path: 'jobs', leases: true }), async (host) => {
+      const set = await host.register({ name, data: { jobs: ['a'] } });
+      await expectCode(host.register({ ...set, data: { jobs: ['a', 'b'] } }), 'ERR_BAD_CONTACT');
+    }),
+  );
 
   it(
     'resolves with strict: false if only its version is outdated, and the node warns',

@@ -78,7 +78,7 @@ describe('the option heldBytes', () => {
         const host = nodes.any();
         const codes = new Set<string>();
         host.on('registrationRefused', ({ code }) => codes.add(code));
-        await Promise.all(namesOf(1_000).map((name) => host.register({ name })));
+        await Promise.allSettled(namesOf(1_000).map((name) => host.register({ name })));
         expect([...codes]).to.deep.equal(isFull ? ['TOO_MANY_CONTACTS'] : []);
       });
     });

@@ -34,7 +34,7 @@ describe('an entity at a dial-only node', () => {
     const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
       const browser = await nodes.start('browser', ['late'], { listen: false });
-      expect(await browser.register({ id, data: 'early' })).not.to.have.property('transport');
+      await expectCode(browser.register({ id, data: 'early' }), 'ERR_UNCONFIRMED');
       await nodes.start('late');
       await nodes.runtime.sleep(30_000);
       expect(await pingedFromAll(nodes)).to.deep.equal(forAll(nodes, 'early'));

@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import type { Disgover, Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
+import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { unattested } from '../../support/unattested.js';
@@ -20,6 +21,7 @@ interface Joining {
   readonly claims?: string;
   readonly listen?: boolean;
   readonly id?: string;
+  readonly strict?: boolean;
 }
 
 type Join = (name: string, options?: Joining) => Promise<Disgover>;
@@ -54,7 +56,7 @@ describe('an address that a node claims', () => {
   it('gets no registration if no node answers there', () =>
     world(async (nodes, join) => {
       const liar = await join('liar', { claims: 'nowhere' });
-      await liar.register({ id });
+      await expectCode(liar.register({ id }), 'ERR_UNCONFIRMED');
       await nodes.runtime.sleep(10_000);
       expect(await found(nodes)).to.equal(undefined);
       expect(nodes.get('holder').routing.size).to.equal(1);
@@ -64,7 +66,7 @@ describe('an address that a node claims', () => {
     world(async (nodes, join) => {
       const host = await join('host');
       const registered = await host.register({ id });
-      const liar = await join('liar', { claims: 'host' });
+      const liar = await join('liar', { claims: 'host', strict: false });
       await liar.register(registered);
       await liar.unregister(id);
       await nodes.runtime.sleep(10_000);

@@ -244,7 +244,7 @@ describe('a session that stays in use, as with a seed', () => {
       await nodes.runtime.sleep(3 * MINUTE);
       nodes.network.listeners.delete('peer:1');
       await nodes.runtime.sleep(2 * HOUR);
-      await nodes.get('peer').register({ name: 'db' });
+      await expectCode(nodes.get('peer').register({ name: 'db' }), 'ERR_UNCONFIRMED');
       await nodes.runtime.sleep(MINUTE);
       expect(codes).to.include('DIAL_FAILED');
     }));

@@ -65,6 +65,17 @@ describe('a large set with leases that is written back', () => {
     data: { workers: { ...Object(found.data).workers, ...workersOf(0, 1) } },
   });
 
+  it("with strict: false keeps a worker that the host's predecessor also has, and warns", () =>
+    withPool({ ...leased, strict: false }, async (group) => {
+      const successor = group.get('node-3');
+      await successor.register(withWorker(await findAt(group, 'node-3')));
+      expect(successor.snapshot().warnings.map(({ code }) => code)).to.deep.equal(['ERR_BAD_CONTACT']);
+      await group.take('node-0').close();
+      expect(namesIn(await findAt(group, 'node-1')))
+        .to.have.length(81)
+        .and.include.members(namesIn(partOf(0, 1)));
+    }));
+
   for (const [title, copyOf] of Object.entries({
     'as it was found': Object,
     'as a deep copy': structuredClone,

@@ -7,6 +7,7 @@ import { keyOf } from '../../../src/base/id/key.js';
 import { prefixOf } from '../../../src/base/id/prefix.js';
 import type { Contact } from '../../../src/index.js';
 import { canonicalText, neverMerges } from '../../../src/plugin.js';
+import { expectCode } from '../../support/expect-code.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { namesIn, POOL } from '../../support/worker-pools.js';
 
@@ -70,14 +71,16 @@ describe('an id with more than 128 hosts', () => {
 
   it('declines a further host of a set with leases, but takes the next after a machine has vanished', () =>
     run(leased, async (group, hosts) => {
-      const refusals: string[] = [];
-      for (const host of hosts.slice(0, 129)) await addHost(group, host, refusals);
-      expect(refusals).to.deep.equal(['TOO_MANY_CONTACTS']);
+      for (const host of hosts.slice(0, 128)) await addHost(group, host);
+      await expectCode(addHost(group, hosts[128] as string), 'ERR_TOO_MANY_CONTACTS');
       await group.take(hosts[128] as string).close();
       await group.runtime.sleep(5_000);
       group.kill(hosts[0] as string, { silent: true });
-      await addHost(group, hosts[129] as string);
+      // The refusal makes the holders check their hosts.
+      const next = hosts[129] as string;
+      await expectCode(addHost(group, next), 'ERR_TOO_MANY_CONTACTS');
       await group.runtime.sleep(10_000);
+      await group.get(next).register({ ...POOL, data: { workers: { [next]: 1 } } });
       expect(await runningWorkers(group)).to.deep.equal([...hosts.slice(1, 128), hosts[129]]);
     }));
 });

@@ -3,6 +3,7 @@
 
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
+import { expectCode } from '../../support/expect-code.js';
 import { addWorkers, codesAt, run, workersOf } from './workers.js';
 
 describe('a full set', () => {
@@ -11,8 +12,8 @@ describe('a full set', () => {
   it('is reported to its only host, and does not stop the arbiter for other names', () =>
     run({ arbiter: addWorkers }, 2, async (nodes) => {
       const [host] = nodes.all;
-      for (let key = 0; key < 120; key++) await host.register(large(key));
-      expect(codesAt(host)).to.include('ERR_SET_FULL');
+      for (const key of [0, 1]) await host.register(large(key));
+      for (let key = 2; key < 120; key++) await expectCode(host.register(large(key)), 'ERR_SET_FULL');
       await host.register({ name: 'other', data: { workers: { ada: 1 } } });
       expect(
         workersOf(await host.register({ name: 'other', data: { workers: { grace: 1 } } })),
@@ -33,7 +34,7 @@ describe('a full set', () => {
           await add('node-3', 'gone', accepted);
           await nodes.get('node-3').close();
           nodes.byName.delete('node-3');
-          await add('node-0', key, refused);
+          await expectCode(add('node-0', key, refused), 'ERR_SET_FULL');
           for (const newcomer of ['new-0', 'new-1', 'new-2', 'new-3']) {
             await nodes.start(newcomer, ['node-0']);
             await add('node-1', 'c');
@@ -52,7 +53,8 @@ describe('a full set', () => {
       { arbiter: addWorkers, arbiterParts: ({ data }) => data?.workers !== undefined },
       5,
       async (nodes) => {
-        for (const key of [0, 1, 2]) await nodes.get(`node-${key}`).register(large(key));
+        for (const key of [0, 1]) await nodes.get(`node-${key}`).register(large(key));
+        await expectCode(nodes.get('node-2').register(large(2)), 'ERR_SET_FULL');
         await nodes.get('node-3').register({ name: 'pool', data: { workers: { small: 1 } } });
         expect(workersOf(await nodes.get('node-4').find({ name: 'pool' }, { fresh: true }))).to.deep.equal([
           '0',
@@ -62,8 +64,8 @@ describe('a full set', () => {
       },
     ));
 
-  it('of a custom arbiter is reported to the hosts that its merge has no room for', () =>
-    run({ arbiter: addWorkers }, 5, async (nodes) => {
+  it('of a custom arbiter is reported to the hosts that its merge has no room for, with strict: false', () =>
+    run({ arbiter: addWorkers, strict: false }, 5, async (nodes) => {
       const told = new Set();
       for (const [name, host] of nodes.byName) {
         host.on('registrationRefused', ({ code }) => told.add(`${name} ${code}`));
@@ -80,8 +82,8 @@ describe('a full set', () => {
     }));
 
   for (const leases of [false, true])
-    it(`is reported to exactly the hosts whose elements it lacks, ${leases ? 'with' : 'without'} leases`, () =>
-      run(gSet({ path: 'workers', maxEntries: 3, leases }), 6, async (nodes) => {
+    it(`is reported to exactly the hosts whose elements it lacks, ${leases ? 'with' : 'without'} leases and with strict: false`, () =>
+      run({ ...gSet({ path: 'workers', maxEntries: 3, leases }), strict: false }, 6, async (nodes) => {
         const refusals = [];
         for (const [name, host] of nodes.byName) {
           host.on('registrationRefused', ({ code }) => refusals.push(`${name} ${code}`));

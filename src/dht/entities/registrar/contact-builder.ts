@@ -81,7 +81,7 @@ export class ContactBuilder {
    * An application may register a set that it has found, with or without changes. If that is too large for one host, the
    * elements of the other hosts are left out. A contact counts as found if it has a `transport`, which the merge of a
    * custom arbiter may lack.
-   * @throws `ERR_BAD_CONTACT` for such a set with leases.
+   * @throws `ERR_BAD_CONTACT` for such a merge with leases.
    */
   #ownPartOf(id: ContactId, input: GivenContact): GivenContact {
     const { arbitration, contacts } = this.#deps;
@@ -90,8 +90,16 @@ export class ContactBuilder {
     const found = this.#largeSetIn({ ...descriptorsOf(input), ...descriptorsOf({ id }) });
     const known = found && contacts.knownSet(id, contacts.cache.incumbent(id)?.contact);
     if (found === undefined || known === undefined) return input;
-    if (arbitration.isLeasedSet(found)) throw new DisgoverError('BAD_CONTACT', LEASED_SET_WRITTEN_BACK);
-    return rules.ownPartOf(found.contact, known.contact, contacts.registrations.get(id)?.contact);
+    const own = contacts.registrations.get(id)?.contact;
+    const withoutKnown = rules.ownPartOf(found.contact, known.contact, own);
+    if (!arbitration.isLeasedSet(found)) return withoutKnown;
+    // `Preflight.checkGiven` reports the mistake, but recognises it only by the transport.
+    if (!Object.hasOwn(input, 'transport')) throw new DisgoverError('BAD_CONTACT', LEASED_SET_WRITTEN_BACK);
+    // With leases, another host may be our own predecessor, whose elements will expire. So if there is room, an element is
+    // left out only if it is the very object that `find` has returned.
+    const copied = rules.ownPartOf(known.contact, withoutFoundObjects(input) as Contact, undefined);
+    const part = rules.ownPartOf(found.contact, copied, own);
+    return arbitration.largeSets.recognize(part) ? withoutKnown : part;
   }
 
   /**
@@ -302,6 +310,15 @@ function whyNoName(input: GivenContact): string | undefined {
     unknown &&
     `a contact has the field ${quote(unknown)}, but no name or id (give it one, or move the field into data)`
   );
+}
+
+/** A copy of a JSON value without its frozen objects, as which a node returns all its results. */
+function withoutFoundObjects(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  const entries = Object.entries(value)
+    .filter(([, inner]) => (Object(inner) === inner ? !Object.isFrozen(inner) : inner !== undefined))
+    .map(([key, inner]) => [key, withoutFoundObjects(inner)]);
+  return Array.isArray(value) ? entries.map(([, item]) => item) : Object.fromEntries(entries);
 }
 
 /** Whether `input` has fields besides its id and data, and all of them have the same values in `original`. */

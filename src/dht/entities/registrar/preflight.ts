@@ -53,18 +53,21 @@ export class Preflight {
     checkWeight(given);
     // An edited copy of a contact still has its `transport`.
     if (!Object.hasOwn(given, 'transport') || lacksAddressType(given)) return;
-    const mistake = this.#mistakeInCopy(input);
-    if (mistake !== undefined) throw new DisgoverError('BAD_CONTACT', mistake);
+    this.#checkNotRenamed(input);
+    const { arbitration, options, reports } = this.#deps;
+    if (!arbitration.isLeasedSet(input)) return;
+    const error = new DisgoverError('BAD_CONTACT', LEASED_SET_WRITTEN_BACK);
+    if (options.strict) throw error;
+    reports.warn(error);
   }
 
-  #mistakeInCopy(copy: EncodedContact): string | undefined {
-    const { arbitration, contacts } = this.#deps;
-    if (arbitration.isLeasedSet(copy)) return LEASED_SET_WRITTEN_BACK;
+  #checkNotRenamed(copy: EncodedContact): void {
     const { id, name } = copy.contact;
-    if (typeof name !== 'string' || idOfName(name) === id) return undefined;
-    const knownName = contacts.bestKnown(id)?.contact.name;
-    if (typeof knownName !== 'string' || idOfName(knownName) !== id) return undefined;
-    return `a contact with the name ${quote(name)} still has the id of ${quote(knownName)}, and would replace that: leave out id`;
+    if (typeof name !== 'string' || idOfName(name) === id) return;
+    const knownName = this.#deps.contacts.bestKnown(id)?.contact.name;
+    if (typeof knownName !== 'string' || idOfName(knownName) !== id) return;
+    const detail = `a contact with the name ${quote(name)} still has the id of ${quote(knownName)}, and would replace that: leave out id`;
+    throw new DisgoverError('BAD_CONTACT', detail);
   }
 
   /** The holders' set, if there is one and they respond. Never rejects. */
