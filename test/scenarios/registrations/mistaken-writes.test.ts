@@ -137,6 +137,23 @@ describe('a write on which the arbiter fails', () => {
       ),
     );
 
+  for (const size of [2, 5, 12])
+    for (const next of ['node-0', 'node-1'])
+      it(
+        `leaves its name usable by ${next} of ${size} once it is unregistered`,
+        withNodes(
+          { arbiter, replicas: 3 },
+          async (host, other, group) => {
+            await host.register({ name, data: 'bad' });
+            expect(await dataAt(other)).to.equal('bad');
+            await host.unregister({ name });
+            expect(await group.get(next).register({ name, data: 1 })).to.include({ data: 1 });
+            for (const node of group.all) expect(await dataAt(node)).to.equal(1);
+          },
+          size,
+        ),
+      );
+
   it(
     'rejects if the arbiter returns no contact',
     withNodes({ arbiter: (old, next) => (old ? (undefined as never) : next) }, async (host) => {

@@ -49,6 +49,7 @@ class Announced extends LookupNetwork {
       onRejected: () => {},
       onReceipt: () => {},
       onVerdict: () => {},
+      onUndecided: () => {},
       admission: undefined,
     };
   }

@@ -30,6 +30,7 @@ function announced() {
     admission: undefined,
     onReceipt: () => {},
     onVerdict: () => {},
+    onUndecided: () => {},
     onRejected: (own, code) => rejected.push([own.id, code]),
     onNotHeld: (own, _holder, code) => notHeld.push([own.id, code]),
   });
