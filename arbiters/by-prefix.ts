@@ -114,6 +114,7 @@ function readRules(rules: Readonly<Record<string, Rule>>): (readonly [string, Ru
   for (const [given, rule] of Object.entries(rules)) {
     const prefix = given.normalize('NFC');
     if (prefix === '') throw badOption('a prefix is empty: pass that rule as the second argument');
+    if (prefix === 'fallback') throw badOption('pass the fallback as the second argument, not as a prefix');
     if (utf8(prefix).length > NAME_BYTES || /\p{Surrogate}/u.test(prefix))
       throw badOption(`no name can begin with ${quote(given)}`);
     if (prefix.endsWith('*')) throw badOption(`a prefix is no pattern: leave out the * of ${quote(given)}`);

@@ -104,7 +104,7 @@ export function composeWithin(
     if (bytes <= room) return { contact, bare };
     return new Refusal(
       'CONTACT_TOO_LARGE',
-      `${bytes} B beside ${Object.keys(fields).join(', ')} > ${room} B`,
+      `${bytes} B beside ${Object.keys(fields).join(', ')} > ${room} B: make the rest smaller, or reserve less with maxBytes`,
     );
   }
 

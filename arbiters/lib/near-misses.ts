@@ -6,17 +6,22 @@ import { type Path, read } from './field-path.js';
 /** The node adds these objects, so they are no mistake of the application. */
 const FILLED_IN = ['transport', 'vectorClock'];
 
-/** Whether two names differ only by their case or a typo. A name that merely begins with the other is a different one. */
+/**
+ * Whether two names differ only by their case or a typo. A name that merely begins with the other is a different one, and
+ * so is one with another number, such as `rack2` beside `rack1`.
+ */
 export function isMisspelling(one: string, other: string): boolean {
-  return one !== other && nearest(one, [other]) !== undefined && nearest(other, [one]) !== undefined;
+  if (one.replace(/\d/g, '') === other.replace(/\d/g, '')) return false;
+  return nearest(one, [other]) !== undefined && nearest(other, [one]) !== undefined;
 }
 
 /** Whether the name begins with a misspelling of the prefix, which may be a letter shorter or longer. */
 export function almostBeginsWith(name: string, prefix: string): boolean {
+  if (name.replace(/\d/g, '').startsWith(prefix.replace(/\d/g, ''))) return false;
   return [-1, 0, 1].some((extra) => isMisspelling(name.slice(0, prefix.length + extra), prefix));
 }
 
-/** The paths at which the contact has a value, and which differ from `path` by a leading `data` or by a typo in one key. */
+/** The paths at which the contact has a value, and which differ from `path` by a leading `data`, slashes or a typo in one key. */
 export function nearPaths(contact: Contact, path: Path): Path[] {
   const shifted = path[0] === 'data' && path.length > 1 ? [path.slice(1)] : [];
   const misspelled = path.flatMap((key, i) => {
@@ -26,7 +31,8 @@ export function nearPaths(contact: Contact, path: Path): Path[] {
       .filter(([other, value]) => isMisspelling(other, key) && !isOneOf(key, other, value))
       .map(([other]) => path.with(i, other));
   });
-  return [['data', ...path], ...shifted, ...misspelled].filter(
+  const split = path.flatMap((key) => key.split('/')).filter((key) => key !== '');
+  return [['data', ...path], ...shifted, split, ...misspelled].filter(
     (near) => !FILLED_IN.includes(near[0] as string) && read(contact, near) !== undefined,
   );
 }

@@ -160,7 +160,8 @@ export class Connection {
 
   /** Reports an answer that no agent of this version gives. @throws DisgoverError `ERR_VERSION_MISMATCH`. */
   refuse({ status }: FetchAnswer): never {
-    const detail = `${this.address} responded with status ${status}, but not like an agent of this version`;
+    const hint = this.url.pathname.endsWith('/v1/') ? ': leave /v1 out of its URL' : '';
+    const detail = `${this.address} responded with status ${status}, but not like an agent of this version${hint}`;
     throw new DisgoverError('VERSION_MISMATCH', detail);
   }
 }

@@ -1,7 +1,7 @@
 // The request that registers a contact, and the types of its checks.
 
 import type { ContactArgument } from '../base/contracts/contact.js';
-import { DisgoverError, quoteThrown } from '../base/errors.js';
+import { DisgoverError, quote, quoteThrown, typeName } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { isSuperseded } from './agent-error.js';
 import type { CallOptions, Connection } from './connection.js';
@@ -97,7 +97,7 @@ export interface Registered {
 
 /**
  * `given`: the headers of the registration that this put repeats, or `first` if it begins one.
- * @throws DisgoverError `ERR_CONTACT_TOO_LARGE`, `ERR_NOT_SERIALIZABLE`; as `Connection.json`.
+ * @throws DisgoverError as `checkSendable` and `Connection.json`.
  */
 export async function put(
   connection: Connection,
@@ -127,10 +127,19 @@ export async function put(
   }
 }
 
-/** The agent checks the rest. But a huge contact could fill this process's memory before it gets there. */
-function checkSendable(contact: unknown): void {
+/**
+ * Refuses what the agent cannot see, because JSON drops it, and a huge contact, which could fill this process's memory.
+ * @throws DisgoverError `ERR_NAME_WITHOUT_ID`, `ERR_CONTACT_TOO_LARGE`, `ERR_NOT_SERIALIZABLE`.
+ */
+function checkSendable(contact: ContactArgument<unknown, string>): void {
+  if (Object.hasOwn(Object(contact), 'name') && (contact.name ?? contact.id) === undefined)
+    throw new DisgoverError('NAME_WITHOUT_ID', 'a name must be a string, got undefined');
   let room: number = limits.http.bodyBytes;
-  const count = (_key: string, value: unknown) => {
+  const count = (key: string, value: unknown) => {
+    if (isLostInJson(value)) {
+      const kind = typeof value === 'number' ? value : `a ${typeName(value)}`;
+      throw new DisgoverError('NOT_SERIALIZABLE', `${quote(key)} is ${kind}, which JSON cannot hold`);
+    }
     room -= typeof value === 'string' ? value.length : 1;
     if (room >= 0) return value;
     const detail = `more than ${limits.http.bodyBytes} B, and a contact may have ${limits.contactBytes} B`;
@@ -142,4 +151,11 @@ function checkSendable(contact: unknown): void {
     if (cause instanceof DisgoverError) throw cause;
     throw new DisgoverError('NOT_SERIALIZABLE', `the contact is not JSON: ${quoteThrown(cause)}`, { cause });
   }
+}
+
+/** Such a value would arrive as `{}` or `null`. The value has been through its `toJSON`, so a `Date` is a string. */
+function isLostInJson(value: unknown): boolean {
+  if (typeof value === 'number') return !Number.isFinite(value);
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
+  return Object.prototype.toString.call(value) !== '[object Object]';
 }

@@ -53,7 +53,9 @@ describe('byPrefix', () => {
   });
 
   it('refuses bad rules', () => {
-    const prefixes = ['', 'db/*', '\ud800', 'x'.repeat(256)].map((prefix) => ({ [prefix]: priority }));
+    const prefixes = ['', 'fallback', 'db/*', '\ud800', 'x'.repeat(256)].map((prefix) => ({
+      [prefix]: priority,
+    }));
     const rules = [null, {}, { arbiter: priority, arbiterParts: 1 }].map((a) => ({ a }));
     const twice = { é: priority, 'e\u0301': priority };
     for (const bad of [undefined, null, [], new Map(), signed(), twice, ...prefixes, ...rules])
@@ -132,6 +134,14 @@ describe('byPrefix', () => {
     });
     const register = (name: string, data: object) => () =>
       arbiterDefaults({ id: idOf(name), data }, { now: 1, known: undefined });
+
+    it('takes a prefix with another number for a different one', () => {
+      const racks = byPrefix({ 'rack1/': gSet({ path: 'members' }) });
+      for (const id of ['rack2/a', 'rack12/a'].map(idOf))
+        expect(
+          racks.arbiterDefaults({ id, data: { members: ['ada'] } }, { now: 1, known: undefined }),
+        ).to.include({ id });
+    });
 
     for (const name of ['workers', 'worker/print', 'Workers/print', 'workers-print', '/workers/print'])
       it(`refuses a set with the name ${name}, which just misses the prefix`, () => {

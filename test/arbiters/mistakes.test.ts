@@ -33,6 +33,7 @@ describe('a path that matches nothing where a near one would', () => {
     'has data, which the contact lacks': [composed('data.workers'), { workers }, 'Write "workers"'],
     'has a typo': [composed('data.wrokers'), pool, 'Write "data.workers"'],
     'has a typo in an outer key': [composed('dta.workers'), pool, 'Write "data.workers"'],
+    'has slashes for dots': [composed('/data/workers'), pool, 'Write "data.workers"'],
     'has another case': [composed('data.Workers'), pool, 'Write "data.workers"'],
     'stands beside one that matches': [
       composed('data.workers', 'tags'),

@@ -1,8 +1,8 @@
 // Reads the entity that a client registers from the body of the request.
 
+import { checkTransportField, fieldMeantBy } from '../../base/contact-fields.js';
 import { DisgoverError, quote, shown } from '../../base/errors.js';
 import { type ContactId, contactIdOf } from '../../base/id/contact-id.js';
-import { unknownName } from '../../base/option-names.js';
 import type { ContactInput } from '../../index.js';
 import type { Check } from '../registry/check.js';
 
@@ -16,15 +16,22 @@ export interface Entity {
 }
 
 const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'checks', 'standby'];
+/** Words that are refused only here, since a node's arbiter may have such fields. */
+const OTHER_WORDS = [
+  [/^(?:servi?ces?|serivce)$/i, 'service'],
+  [/^lease$/i, 'ttl'],
+  [/^health.?checks?$/i, 'check'],
+] as const;
 
 /**
  * `id`: the id in the path. Other fields belong to the arbiter and are kept. `transport` is dropped, because
  * the hosting node sets it.
- * @throws DisgoverError `ERR_UNKNOWN_FIELD`, `ERR_BAD_FIELD`, `ERR_BAD_ID`, `ERR_ID_MISMATCH`.
+ * @throws DisgoverError `ERR_UNKNOWN_FIELD`, `ERR_BAD_FIELD`, `ERR_BAD_CONTACT`, `ERR_BAD_ID`, `ERR_ID_MISMATCH`.
  */
 export function readEntity(body: Readonly<Record<string, unknown>>, id?: ContactId): Entity {
   for (const name of Object.keys(body)) checkName(name);
-  const { id: givenId, name, ttl, check, checks, standby, transport: _, ...fields } = body;
+  const { id: givenId, name, ttl, check, checks, standby, transport, ...fields } = body;
+  checkTransportField(transport);
   const contact: Record<string, unknown> = fields;
   if ((name ?? givenId ?? id) === undefined) checkNoNameIsMeant(fields);
   if (standby !== undefined && typeof standby !== 'boolean')
@@ -55,12 +62,13 @@ export function readEntity(body: Readonly<Record<string, unknown>>, id?: Contact
 /** A misspelled name would pass as a field of the arbiter, and the entity might never expire. */
 function checkName(name: string): void {
   if (FIELDS.includes(name)) return;
-  const plain = name.toLowerCase().replace(/[^a-z]/g, '');
-  const isSlip =
-    FIELDS.includes(plain) ||
-    plain.startsWith('ttl') ||
-    /^(?:servi?ces?|serivce|lease|t+l+|nam|nmae|dat|dta|daat)$/.test(plain);
-  if (isSlip) throw new DisgoverError('UNKNOWN_FIELD', unknownName('field', name, FIELDS));
+  const meant = fieldMeantBy(name, FIELDS) ?? OTHER_WORDS.find(([word]) => word.test(name))?.[1];
+  if (meant === undefined) return;
+  const hint = `did you mean ${quote(meant)}${meant === 'ttl' ? ', in seconds' : ''}?`;
+  throw new DisgoverError(
+    'UNKNOWN_FIELD',
+    `unknown field ${quote(name)} (${hint}); known: ${FIELDS.join(', ')}`,
+  );
 }
 
 /** With a misspelled `name`, the entity would get a random id. */

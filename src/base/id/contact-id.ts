@@ -19,9 +19,10 @@ const maxTextLength = 4 * Math.ceil(limits.idBytes / 3);
 export function checkContactId(id: unknown): ContactId | Refusal {
   if (isBytes(id)) return checkBytes(id);
   if (typeof id !== 'string' || id === '') {
-    const isContact = typeof id === 'object' && id !== null && Object.hasOwn(id, 'id');
-    const got = id === '' ? 'an empty string' : isContact ? 'a contact: pass its id' : typeName(id);
-    return new Refusal('BAD_ID', `expected canonical base64 of 1..${limits.idBytes} bytes, got ${got}`);
+    return new Refusal(
+      'BAD_ID',
+      `expected canonical base64 of 1..${limits.idBytes} bytes, got ${describeNoId(id)}`,
+    );
   }
   if (id.length > maxTextLength) {
     const padding = id.endsWith('==') ? 2 : id.endsWith('=') ? 1 : 0;
@@ -32,6 +33,15 @@ export function checkContactId(id: unknown): ContactId | Refusal {
   }
   if (!isDecodable(id)) return new Refusal('BAD_ID', 'trailing bits are not zero');
   return id as ContactId;
+}
+
+function describeNoId(input: unknown): string {
+  if (input === '') return 'an empty string';
+  if (Object.hasOwn(Object(input), 'id')) return 'a contact: pass its id';
+  const others =
+    nameIn(input) === undefined ? [] : Object.keys(input as object).filter((key) => key !== 'name');
+  if (others[0] === undefined) return typeName(input);
+  return `a name with the field ${quote(others[0])}: pass { name } alone, and any options after it`;
 }
 
 /** Like `checkContactId`. @throws DisgoverError `ERR_BAD_ID`. */

@@ -24,7 +24,8 @@ const FIELDS_WITHOUT_ID = ['id', 'data', 'transport', 'service', 'vectorClock'];
 
 const DROPPED_UPDATE =
   "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
-  'leave out any old version, or unregister(id) first, as for a lower rank. But a set without leases only grows, and ends with its last host';
+  "leave out any old version, give the node the arbiter's arbiterDefaults if it has one, or unregister(id) first, as for a lower rank. " +
+  'But a set without leases only grows, and ends with its last host';
 
 export class ContactBuilder {
   readonly #deps: RegistrarDeps;
