@@ -14,6 +14,9 @@ export type Address = readonly [
 /** A fast path for common addresses, ten times faster than the URL parser. */
 const PLAIN = /^(?:([a-z][a-z0-9+.-]*):\/\/)?([a-z0-9][a-z0-9.-]*)(?::(\d{1,5}))?((?:\/[\w/-]*)?)$/i;
 const SCHEME = /^([a-z][a-z0-9+.-]*):\/\//i;
+/** Schemes whose connections begin with TLS, such as `rediss`, `tls` and `stomp+ssl`. */
+const SECURE =
+  /^(?:(?:amqp|couchbase|ftp|grpc|http|imap|irc|kafka|ldap|mqtt|nats|nntp|pop3|redis|rtmp|rtsp|sip|smtp|stomp|tcp|valkey|ws)s|(?:.*[+-])?(?:tls|ssl|https|wss)|.*\+s(?:sc)?)$/i;
 
 export function parseAddress(text: string): Address | undefined {
   const address = read(text);
@@ -21,6 +24,8 @@ export function parseAddress(text: string): Address | undefined {
 }
 
 export const isUrl = (text: string): boolean => SCHEME.test(text);
+
+export const isSecure = (scheme = ''): boolean => SECURE.test(scheme);
 
 export const hostInUrl = (host: string): string => (host.includes(':') ? `[${host}]` : host);
 

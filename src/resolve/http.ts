@@ -96,9 +96,11 @@ export async function fetchByName(
   }
 }
 
-/** Libraries that take a `fetch` pass it fields of their own, so only a misspelled `key` is refused. */
+/** Libraries that take a `fetch` pass it fields of their own, so only a misspelled `key` is refused, and `tls`. */
 function checkInit(init: unknown): void {
   if (typeof init === 'function') throw badOption('fetch: options must be an object, got function');
+  if (Object(init).tls)
+    throw badOption('fetch: tls has no effect: call an https: URL, and give TLS settings to the dispatcher');
   for (const name in init as object)
     if (name !== 'key' && /^key(?:s|of)?$/i.test(name))
       throw badOption(`fetch: unknown option ${quote(name)} (did you mean "key"?)`);

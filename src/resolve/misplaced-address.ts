@@ -6,7 +6,7 @@
 import { isWildcard } from '../base/address/host.js';
 import { canonicalIp } from '../base/address/ip.js';
 import type { Contact } from '../base/contracts/contact.js';
-import { parseAddress, portOf } from './address-text.js';
+import { isSecure, parseAddress, portOf } from './address-text.js';
 
 /** The keys of `data` that the resolver reads, in this order. */
 export const ADDRESS_KEYS = ['url', 'address', 'host'] as const;
@@ -27,18 +27,20 @@ export function hostsOfNode({ transport }: Contact): readonly string[] {
 
 /** The path of a field, such as `data.ip`, that holds the address of another machine. For a contact that gives no address. */
 export function misplacedAddress(contact: Contact): string | undefined {
-  const hasPort = portOf(Object(contact.data).port) !== undefined;
+  const dataPort = portOf(Object(contact.data).port);
+  const hasPort = dataPort !== undefined;
 
   function isElsewhere(text: string, isAnnounced: boolean): boolean {
     const address = /[.:]/.test(text) && !/\s/.test(text) ? parseAddress(text) : undefined;
     if (address === undefined) return false;
     const [scheme, host, port, path] = address;
-    // The node's machine is right, unless the port would be lost.
-    if (isOfNode(contact, host)) return !hasPort && Boolean(scheme || port);
+    // The node's machine is right, unless the port or TLS would be lost.
+    if (isOfNode(contact, host))
+      return hasPort ? isSecure(scheme) && (portOf(port) ?? dataPort) === dataPort : Boolean(scheme || port);
     const isIp = canonicalIp(host) !== undefined;
     if (isAnnounced) return Boolean(scheme || port) || isIp || host.includes('.');
     // Under other keys, `index.html`, `redis:7`, `10.0.0.0/8` and a link beside a port are no addresses.
-    if (scheme) return isIp || Boolean(port) || !hasPort;
+    if (scheme) return isIp || Boolean(port) || !hasPort || (isSecure(scheme) && !/^https$/i.test(scheme));
     return port ? isIp || host.includes('.') : isIp && path === '';
   }
 

@@ -24,6 +24,8 @@ export interface Source {
   lookUp(name: string, fresh: boolean, last: Pool): readonly Contact[] | Promise<readonly Contact[]>;
   /** Whether entries of this name fail their checks or are in maintenance. A plain node knows no health. */
   hasFailing?(name: string): boolean | Promise<boolean>;
+  /** Whether the source goes on alone, without knowing whether its peers have ended. */
+  mayBeCutOff?(): boolean;
   /** How long a result is used. */
   readonly maxAgeMs: number;
   /** A fresh lookup asks the hosts. A silent one delays it, and then it may find another, so calls wait. */
@@ -91,6 +93,8 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
     hasFailing: (name) =>
       cluster.healthOf({ name }) !== undefined ||
       cluster.unhealthy().some(({ contact }) => isInstanceOf(contact, name)),
+    mayBeCutOff: () =>
+      cluster.node.state === 'isolated' && cluster.members().some(({ state }) => state === 'dead'),
     maxAgeMs: MAX_AGE_MS,
     version: (name, [first]) =>
       first?.contact.service === name ? services.number(name) : cluster.changes.last,

@@ -46,6 +46,12 @@ describe('endpointOf', () => {
     [{ host: 'a', ip: '10.0.0.7', port: 80 }, 'a:80'],
     [{ host: 'a', port: 0 }, 'a'],
     [{ url: 'http://a:81', port: 'web' }, 'a:81', 'http'],
+    [{ address: '::', family: 'IPv6', port: 81 }, '127.0.0.1:81'],
+    [{ url: 'https://0.0.0.0:81/api' }, '127.0.0.1:81', 'https', '/api'],
+    [{ host: 'a', Port: 81 }, undefined],
+    [{ uri: 'rediss://127.0.0.1:6380', port: 6380 }, undefined],
+    [{ primary: 'rediss://db.example', port: 6380 }, undefined],
+    [{ adminUrl: 'https://127.0.0.1:8443', port: 80 }, '127.0.0.1:80'],
   ];
   for (const [data, target, scheme, path = ''] of endpoints)
     it(`reads ${JSON.stringify(data)} as ${target}`, () => {

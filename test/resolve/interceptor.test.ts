@@ -1,6 +1,7 @@
 // When the interceptor leaves a host to the system's DNS, in virtual time.
 
 import { expect } from 'chai';
+import { joinCluster } from '../../src/cluster/index.js';
 import { type Resolver, resolver } from '../../src/resolve/index.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 
@@ -30,6 +31,32 @@ describe('the interceptor', () => {
       expect(await outcomeOf(names, 'db')).to.equal('ERR_NO_ENDPOINT');
     }),
   );
+
+  it(
+    'keeps a name from DNS after its registration has ended',
+    withCaller(async (group, names) => {
+      await group.get('host').register({ name: 'db', data: { url: 'http://10.0.0.7' } });
+      expect(await outcomeOf(names, 'db')).to.equal('http://10.0.0.7:80');
+      await group.get('host').unregister({ name: 'db' });
+      await group.runtime.sleep(60_000);
+      expect(await outcomeOf(names, 'db')).to.equal('ERR_NO_ENDPOINT');
+    }),
+  );
+
+  it('leaves no further name to DNS at a member that is cut off', () =>
+    new SimulatedGroup().run(async (group) => {
+      await (await joinCluster(await group.start('host'))).services.register('billing');
+      const names = resolver(await joinCluster(await group.start('caller', ['host'])), {
+        runtime: group.runtime,
+      });
+      expect(await outcomeOf(names, 'auth')).to.equal('http://auth');
+      group.cutOff('caller');
+      await group.runtime.sleep(60_000);
+      for (let i = 0; i < 2; i++) {
+        expect(await outcomeOf(names, 'auth')).to.equal('http://auth');
+        expect(await outcomeOf(names, 'billing')).to.equal('ERR_NO_ENDPOINT');
+      }
+    }));
 
   it(
     'leaves only the names that it has missed to DNS while lookups fail',

@@ -20,6 +20,7 @@ describe('the options of a resolver', () => {
     ['a callback for connect', () => names.connect('db', callback), 'got function'],
     ['a callback for fetch', () => names.fetch('http://db/', callback), 'got function'],
     ['a misspelled key of fetch', () => names.fetch('http://db/', { keyOf: 'a' } as never), 'mean "key"'],
+    ['tls in fetch', () => names.fetch('http://db/', { tls: true } as never), 'https: URL'],
     ['a string as tls', () => names.socket('db', { tls: 'false' as never }), 'true, false or'],
     [
       'a misspelled option in tls',
@@ -33,9 +34,14 @@ describe('the options of a resolver', () => {
       expect(message).to.include(remedy);
     });
 
+  it('do not include the path of a file as a PEM', async () => {
+    const connecting = names.connect('db', { tls: { ca: 'certs/ca.crt' } });
+    expect((await expectCode(connecting, 'ERR_TLS_KEY_MISMATCH')).message).to.include('not its path');
+  });
+
   it('include those of Node.js for an agent', () => {
     const agent = names.httpsAgent({
-      key: 'pem',
+      key: '-----BEGIN PRIVATE KEY-----\n-----END PRIVATE KEY-----\n',
       keepAlive: true,
       timeout: 1,
       maxSockets: 3,

@@ -18,9 +18,6 @@ export function checkTls(tls: object): void {
 function describeMistake(tls: ConnectionOptions): string | undefined {
   // With it, Node.js reads none of the fields below.
   if (tls.secureContext) return undefined;
-  for (const field of ['ca', 'cert', 'key'] as const)
-    if (textsOf(tls[field]).some((text) => !text.includes('-----BEGIN ')))
-      return `tls.${field} is not PEM: give the content of the file, not its path`;
   for (const field of ['ca', 'cert'] as const)
     if (!textsOf(tls[field]).every(hasCertificate)) return `tls.${field} has no readable certificate`;
   if (tls.cert && !tls.key && !tls.privateKeyEngine) return 'tls.cert needs tls.key';

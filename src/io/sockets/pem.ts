@@ -23,14 +23,23 @@ export function pemOf(saved: string | Uint8Array, name = 'PEM'): string {
 }
 
 /**
- * For options that go to Node.js, which would skip an incomplete block of `ca`. `prefix` begins the message.
+ * For options that go to Node.js, which would skip a path or an incomplete block in `ca`. `prefix` begins the message.
  * @throws DisgoverError `ERR_TLS_KEY_MISMATCH`.
  */
 export function checkWholePems(prefix: string, tls: object): void {
   for (const [field, value] of Object.entries(tls))
     if (['ca', 'cert', 'key', 'crl'].includes(field))
       for (const one of [value].flat())
-        if (typeof one === 'string' || one instanceof Uint8Array) checkWhole(`${prefix}${field}`, one);
+        if (typeof one === 'string' || one instanceof Uint8Array) checkContent(`${prefix}${field}`, one);
+}
+
+function checkContent(name: string, saved: string | Uint8Array): void {
+  checkWhole(name, saved);
+  if (saved.length > 0 && !Buffer.from(saved).includes('-----BEGIN '))
+    throw new DisgoverError(
+      'TLS_KEY_MISMATCH',
+      `${name} is not PEM: give the content of the file, not its path`,
+    );
 }
 
 function checkWhole(name: string, saved: string | Uint8Array): void {
