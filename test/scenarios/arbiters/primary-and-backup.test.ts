@@ -1,6 +1,7 @@
 // @slow
 
 import { expect } from 'chai';
+import { byRank } from '../../../arbiters/vector-clock.js';
 import {
   byPriority,
   closestFirst,
@@ -24,6 +25,18 @@ describe('a backup', () => {
       await nodes.runtime.sleep(30_000);
       expect(await foundByAll(nodes)).to.deep.equal(['1']);
     }));
+
+  it('can update its contact again and again, and has its last data when it takes over', () =>
+    withFewHolders(
+      byRank((contact) => Object(contact.data).rank),
+      async (nodes) => {
+        const [primary, backup] = farthest(nodes);
+        await primary.register({ id, data: { rank: 2 } });
+        for (const load of [5, 6, 4, 3, 10]) await backup.register({ id, data: { rank: 1, load } });
+        await primary.unregister(id);
+        expect((await primary.find(id, { fresh: true }))?.data).to.deep.equal({ rank: 1, load: 10 });
+      },
+    ));
 
   it('wins when it registers after the primary has closed', () =>
     withFewHolders(byPriority, async (nodes) => {

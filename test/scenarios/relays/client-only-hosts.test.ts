@@ -20,6 +20,12 @@ describe('an entity at a dial-only node', () => {
       }));
   }
 
+  it('must leave room for relays that its small group does not have yet', () =>
+    withBrowser(1, async (_nodes, browser) => {
+      await expectCode(browser.register({ id, data: 'x'.repeat(2_900) }), 'ERR_CONTACT_TOO_LARGE');
+      await browser.register({ id, data: 'x'.repeat(2_700) });
+    }));
+
   it('is in no routing table, nor is its host', () =>
     withBrowser(4, async (nodes, browser) => {
       await browser.register({ id });

@@ -5,6 +5,7 @@ import type { Contact, GivenContact } from '../../../base/contracts/contact.js';
 import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../../base/id/contact-id.js';
 import { idOfName, looksLikeName, quoteId } from '../../../base/id/name.js';
+import { limits } from '../../../base/limits.js';
 import { wallClock } from '../../../base/runtime/wall-clock.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -18,6 +19,9 @@ import { LEASED_SET_WRITTEN_BACK } from './preflight.js';
 const RANDOM_ID_BYTES = 20;
 /** Signed contacts reserve 20-byte ids for those derived from public keys, so random ids need another length. */
 const SIGNED_RANDOM_ID_BYTES = 24;
+
+/** How much longer the address of a later relay may be. */
+const ADDRESS_GROWTH_BYTES = 16;
 
 /** The fields that a contact with a random id is expected to have. Any other may be a misspelled `name` or `id`. */
 const FIELDS_WITHOUT_ID = ['id', 'data', 'transport', 'service', 'vectorClock'];
@@ -137,15 +141,26 @@ export class ContactBuilder {
 
   /**
    * Adds the fields that the application leaves out: our address (or those of our relays), and the arbiter's
-   * fields for the version after `previousVersion`. May mutate `input`.
+   * fields for the version after `previousVersion`. May mutate `input`. `isRenewal`: the application has changed nothing.
    * @throws if the arbiter's `defaults` function throws.
    */
-  fill(input: Contact, previousVersion: EncodedContact | undefined): EncodedContact {
+  fill(input: Contact, previousVersion: EncodedContact | undefined, isRenewal = false): EncodedContact {
     const { self } = this.#deps;
     const { addresses } = this.#relays;
     const transport = self.contact.contact.transport ?? (addresses.length > 0 ? addresses : undefined);
-    const signingTime = previousVersion === undefined ? undefined : this.#timestampOfClaim(previousVersion);
+    const signingTime = previousVersion && this.#keptTimestamp(previousVersion, isRenewal);
     return self.completeContact(input, transport, previousVersion, signingTime);
+  }
+
+  /** In a small group, a client-only node has fewer relays than it will have later. @throws `ERR_CONTACT_TOO_LARGE`. */
+  checkRoomForRelays(version: EncodedContact): void {
+    const sizes = this.#relays.addresses.map((address) => JSON.stringify(address).length);
+    if (sizes.length === 0) return;
+    const room = limits.relays * (Math.max(...sizes) + ADDRESS_GROWTH_BYTES);
+    const size = version.bytes.length - sizes.reduce((sum, one) => sum + one) + room;
+    if (size <= limits.contactBytes) return;
+    const detail = `${size} B with the addresses of ${limits.relays} relays, and a contact may have ${limits.contactBytes} B`;
+    throw new DisgoverError('CONTACT_TOO_LARGE', detail);
   }
 
   /** Builds the version of the application's contact that follows `previousVersion`. */
@@ -158,6 +173,16 @@ export class ContactBuilder {
     const withNewVersion = this.fill(this.#withoutArbiterFields(input, previousVersion), previousVersion);
     // An arbiter that does not increment versions may have filled in a lower one. Then keep the copied version.
     return this.#deps.arbitration.prefersStored(previousVersion, withNewVersion) ? asWritten : withNewVersion;
+  }
+
+  /** Like `nextOf`, and also follows our registration. That may have a later version than a rival that wins by its rank. */
+  nextOfAll(latest: EncodedContact | undefined, input: EncodedContact): EncodedContact {
+    const { arbitration, contacts } = this.#deps;
+    const version = this.nextOf(latest, input);
+    const own = contacts.registrations.get(input.id);
+    if (own === undefined || latest?.equals(own) || arbitration.isKnownToMerge(version)) return version;
+    const afterOwn = this.nextOf(own, input);
+    return arbitration.prefersStored(afterOwn, version) ? afterOwn : version;
   }
 
   /**
@@ -245,16 +270,16 @@ export class ContactBuilder {
   }
 
   /**
-   * Updates of a claimed contact are signed with the timestamp of the claim. Returns that timestamp, or
-   * `undefined` if `previousVersion` is not our current, claimed and signed contact.
+   * A renewal, and an update of a claimed contact, are signed with the timestamp of the registration. Returns that, or
+   * `undefined` if the version is neither, or is not signed.
    */
-  #timestampOfClaim(previousVersion: EncodedContact): number | undefined {
+  #keptTimestamp(previousVersion: EncodedContact, isRenewal: boolean): number | undefined {
     const { admission, claimHooks, contacts } = this.#deps;
     const { id } = previousVersion;
-    if (!claimHooks?.ownerships?.isEstablished(id)) return undefined;
+    if (!isRenewal && !claimHooks?.ownerships?.isEstablished(id)) return undefined;
     if (previousVersion !== contacts.registrations.get(id)) return undefined;
-    // Keep the claim's timestamp, because another host may have taken over unnoticed. Among signed contacts the
-    // latest wins, so an update that is signed with the current time would supersede the new owner's contact.
+    // Another host may have taken over unnoticed. Among signed contacts the latest wins, so a version that is signed
+    // with the current time would supersede that host's contact.
     const mayBeSigned = admission?.appliesTo(id);
     return mayBeSigned ? previousVersion.stamp : undefined;
   }

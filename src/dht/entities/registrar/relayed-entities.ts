@@ -108,7 +108,7 @@ export class RelayedEntities {
     // Try all of the application's fields first. They may include a fixed version, which cannot beat our current
     // contact. In that case, try again with only the id and data.
     for (const fields of [input.contact, idAndData]) {
-      const candidate = this.#builder.fill(copyOfJson(fields), ourContact);
+      const candidate = this.#builder.fill(copyOfJson(fields), ourContact, true);
       const winner = this.#deps.arbitration.decide(ourContact, candidate);
       if (!winner.equals(ourContact) && isSameJson(winner.contact.transport, this.#relays.addresses))
         return candidate;

@@ -49,6 +49,10 @@ export function endWithoutWithdrawal(
   writes.dropUnsent(id);
 }
 
+/** Its id belongs to one instance of a service, so a later version is an update of that instance, and no successor. */
+const isUnnamedInstance = ({ contact }: EncodedContact): boolean =>
+  typeof contact.service === 'string' && contact.name === undefined;
+
 export class UnregisterCall extends WriteCall<boolean> {
   /** The id or contact that the application has passed. A queued call keeps a copy, which may be encoded. */
   #idOrContact: unknown;
@@ -89,6 +93,8 @@ export class UnregisterCall extends WriteCall<boolean> {
     if (!isIdAlone(idOrContact)) {
       const contact = this.#readContact();
       this.#checkTarget(contact.id);
+      const own = contacts.registrations.get(contact.id);
+      if (own !== undefined && isUnnamedInstance(own)) return this.#withdraw(own, 'always');
       return this.#withdraw(builder.versionToEnd(contact), 'unlessOutdated');
     }
     const id = contactIdOf(idOrContact);
