@@ -36,6 +36,16 @@ export function byRank<Data = unknown>(
     return typeof rank === 'number' && !Number.isNaN(rank) ? rank : -Infinity;
   }
 
+  function ownRankOf(contact: Contact<Data>): unknown {
+    try {
+      return rankOf(contact);
+    } catch (cause) {
+      if (contact.data !== undefined) throw cause;
+      const detail = `byRank: the function fails on a contact without data, such as a node's own: write contact.data?.rank`;
+      throw new DisgoverError('BAD_CONTACT', detail, { cause });
+    }
+  }
+
   return {
     arbiter: neverMerges<ArbiterFunction<Data>>((incumbent, candidate) => {
       if (incumbent === undefined) return newest.arbiter(undefined, candidate);
@@ -45,7 +55,7 @@ export function byRank<Data = unknown>(
       return newest.arbiter(undefined, held > offered ? incumbent : candidate);
     }),
     arbiterDefaults(contact, context) {
-      const rank = rankOf(contact) ?? 0;
+      const rank = ownRankOf(contact) ?? 0;
       if (typeof rank === 'number') return newest.arbiterDefaults(contact, context);
       throw new DisgoverError('BAD_CONTACT', `byRank: the rank must be a number, got ${typeName(rank)}`);
     },

@@ -129,10 +129,15 @@ export async function put(
 
 /**
  * Refuses what the agent cannot see, because JSON drops it, and a huge contact, which could fill this process's memory.
- * @throws DisgoverError `ERR_NAME_WITHOUT_ID`, `ERR_CONTACT_TOO_LARGE`, `ERR_NOT_SERIALIZABLE`.
+ * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_NAME_WITHOUT_ID`, `ERR_CONTACT_TOO_LARGE`, `ERR_NOT_SERIALIZABLE`.
  */
 function checkSendable(contact: ContactArgument<unknown, string>): void {
-  if (Object.hasOwn(Object(contact), 'name') && (contact.name ?? contact.id) === undefined)
+  if (typeof contact !== 'object' || contact === null || Array.isArray(contact))
+    throw new DisgoverError(
+      'BAD_CONTACT',
+      `expected an object such as { name, data }, got ${typeName(contact)}`,
+    );
+  if (Object.hasOwn(contact, 'name') && (contact.name ?? contact.id) === undefined)
     throw new DisgoverError('NAME_WITHOUT_ID', 'a name must be a string, got undefined');
   let room: number = limits.http.bodyBytes;
   const count = (key: string, value: unknown) => {

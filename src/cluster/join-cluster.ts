@@ -174,6 +174,7 @@ export class Cluster {
     this.services = new Services({
       register: (contact, options) => node.register(contact, options),
       list: this.#serviceList,
+      listed: (id) => this.listedParts(id),
       runtime,
       isUnreachable: (instance) => this.#exchange.host.isUnreachable(instance),
     });

@@ -24,6 +24,12 @@ describe('byRank', () => {
     }
   });
 
+  it('explains why a function that needs data fails at the start of a node', () => {
+    const fill = byRank(({ data }) => (data as { rank: number }).rank).arbiterDefaults;
+    const { message } = expectThrowsCode(() => fill(contactOf('node'), {} as never), 'ERR_BAD_CONTACT');
+    expect(message).to.include('contact.data?.rank');
+  });
+
   it('removes an invalid clock from the winner', () => {
     expect(arbiter(version(2, 'x'), version(1, 0))).to.not.have.property('vectorClock');
   });

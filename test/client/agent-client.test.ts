@@ -64,6 +64,7 @@ describe('AgentClient', () => {
 
   it('blames the contact, and not the agent, for a value that is not JSON', async () => {
     await expectCode(client.put({ name: 'counter', data: 5n }), 'ERR_NOT_SERIALIZABLE');
+    await expectCode(client.put('lobby' as never), 'ERR_BAD_CONTACT');
   });
 
   it('warns once of a miss if a service has the name', async () => {

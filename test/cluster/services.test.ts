@@ -43,7 +43,7 @@ function started() {
     directory.turned(origin);
   };
   return {
-    services: new Services({ register, list, runtime, isUnreachable: () => false }),
+    services: new Services({ register, list, runtime, listed: () => undefined, isUnreachable: () => false }),
     list,
     runtime,
     end,

@@ -141,6 +141,37 @@ describe("unregister of a service's name", () => {
     }));
 });
 
+describe('an instance of a service', () => {
+  it('cannot take the name of an entity, or of an instance of another service', () =>
+    withNodes(1, async (_nodes, node) => {
+      const { services } = await joinCluster(node);
+      await node.register({ name: 'db' });
+      await services.register('api', { name: 'host-1' });
+      for (const name of ['db', 'host-1']) {
+        const { message } = await expectCode(services.register('metrics', { name }), 'ERR_BAD_CONTACT');
+        expect(message).to.include(`"metrics/${name}"`);
+      }
+      await services.register('api', { name: 'host-1', data: 2 });
+      expect(services.find('api').map(({ data }) => data)).to.deep.equal([2]);
+    }));
+
+  it('is unregistered by the result of its first registration after an update', () =>
+    withNodes(1, async (_nodes, node) => {
+      const { services } = await joinCluster(node);
+      const instance = await services.register('api', { data: { weight: 1 } });
+      await services.register('api', { id: instance.id, data: { weight: 3 } });
+      expect([await node.unregister(instance), services.find('api')]).to.deep.equal([true, []]);
+    }));
+});
+
+describe('a name that is undefined', () => {
+  it('is refused by find', () =>
+    withNodes(1, async (_nodes, node) => {
+      const { message } = await expectCode(node.find({ name: undefined as never }), 'ERR_BAD_ID');
+      expect(message).to.include('a name must be a string, got undefined');
+    }));
+});
+
 describe('a promise in place of a node', () => {
   for (const call of [joinCluster, observeCluster])
     it(`is refused by ${call.name}`, async () => {

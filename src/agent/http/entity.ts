@@ -1,6 +1,6 @@
 // Reads the entity that a client registers from the body of the request.
 
-import { checkTransportField, fieldMeantBy } from '../../base/contact-fields.js';
+import { checkContactFields, checkTransportField, fieldMeantBy } from '../../base/contact-fields.js';
 import { DisgoverError, quote, shown } from '../../base/errors.js';
 import { type ContactId, contactIdOf } from '../../base/id/contact-id.js';
 import type { ContactInput } from '../../index.js';
@@ -18,7 +18,7 @@ export interface Entity {
 const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'checks', 'standby'];
 /** Words that are refused only here, since a node's arbiter may have such fields. */
 const OTHER_WORDS = [
-  [/^(?:servi?ces?|serivce)$/i, 'service'],
+  [/^(?:servi?ces?|serivce|servcie|sevr?ice|srevice)$/i, 'service'],
   [/^lease$/i, 'ttl'],
   [/^health.?checks?$/i, 'check'],
 ] as const;
@@ -32,6 +32,7 @@ export function readEntity(body: Readonly<Record<string, unknown>>, id?: Contact
   for (const name of Object.keys(body)) checkName(name);
   const { id: givenId, name, ttl, check, checks, standby, transport, ...fields } = body;
   checkTransportField(transport);
+  checkContactFields(fields);
   const contact: Record<string, unknown> = fields;
   if ((name ?? givenId ?? id) === undefined) checkNoNameIsMeant(fields);
   if (standby !== undefined && typeof standby !== 'boolean')

@@ -3,6 +3,7 @@
 import { quote, typeName } from '../errors.js';
 import { badOption } from '../option-checks.js';
 import { nearest } from '../option-names.js';
+import { descriptionOf } from './described.js';
 
 const PREFIX = /^arbiter_?/i;
 /** The names after `arbiter`, with their types. */
@@ -18,4 +19,13 @@ export function checkArbiterHooks(where: string, given: object): void {
     const type = HOOKS[hook as keyof typeof HOOKS];
     if (typeof value !== type) throw badOption(`${where}: ${name} must be a ${type}, got ${typeName(value)}`);
   }
+  checkSignaturesAreVerified(where, given);
+}
+
+/** Without its other hooks, the function of `signed()` would accept every contact. @throws as `checkArbiterHooks`. */
+export function checkSignaturesAreVerified(where: string, given: object): void {
+  const { arbiter, arbiterAdmission } = given as Readonly<Record<string, unknown>>;
+  const description = typeof arbiter === 'function' ? descriptionOf(arbiter) : undefined;
+  if (arbiterAdmission === undefined && /(?:^|:")signed /.test(description ?? ''))
+    throw badOption(`${where}: signed() checks nothing without arbiterAdmission: pass all of its result`);
 }

@@ -52,7 +52,11 @@ export function parseContactId(id: unknown): ContactId {
 /** Converts any `IdInput`. @throws DisgoverError `ERR_BAD_ID`. */
 export function contactIdOf(input: unknown): ContactId {
   const name = isIdAlone(input) ? nameIn(input) : undefined;
-  return name === undefined ? parseContactId(input) : idOf(name);
+  if (name !== undefined) return idOf(name);
+  const given = typeName(input) === 'object' ? Object.getOwnPropertyDescriptor(input, 'name') : undefined;
+  if (given !== undefined && typeof given.value !== 'string')
+    throw new DisgoverError('BAD_ID', `a name must be a string, got ${typeName(given.value)}`);
+  return parseContactId(input);
 }
 
 /** Whether the input is an id in any form, as opposed to a contact. */

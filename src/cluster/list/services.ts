@@ -9,7 +9,7 @@ import {
 } from '../../base/call-options.js';
 import type { Contact, ContactInput } from '../../base/contracts/contact.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { DisgoverError, shown } from '../../base/errors.js';
+import { DisgoverError, quote, shown } from '../../base/errors.js';
 import { contactIdOf, type IdInput, idOf } from '../../base/id/contact-id.js';
 import { checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
@@ -63,6 +63,8 @@ export interface WaitOptions {
 export interface ServicesDeps {
   readonly register: (contact: ContactInput, options: RegisterOptions) => Promise<Contact>;
   readonly list: ServiceList;
+  /** The contact that the cluster lists under the id. */
+  readonly listed: (id: IdInput) => Contact | undefined;
   readonly runtime: Pick<Runtime, 'setTimer'>;
   /** Whether the application has reported the instance with `node.unreachable` a moment ago. */
   readonly isUnreachable: (instance: Contact) => boolean;
@@ -94,7 +96,7 @@ export class Services {
   /**
    * Registers an instance that this process hosts, like `node.register`. It stays until
    * `node.unregister(instance)`, or until this member closes, leaves or dies. @throws as `node.register`;
-   * DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`.
+   * DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`, and `ERR_BAD_CONTACT` for a `name` that is in use outside the service.
    */
   async register<Data>(
     name: ServiceName<Data> | string,
@@ -104,6 +106,7 @@ export class Services {
     checkOptionNames('services.register', options, REGISTER);
     if (this.#deps.list.isEnded) throw hasLeft();
     const { data, name: ownName, id, ...others } = options;
+    if (ownName !== undefined && id === undefined) this.#checkNameIsFree(ownName, name);
     const contact = {
       ...(ownName !== undefined && { id: idOf(ownName), name: ownName }),
       ...(id !== undefined && { id: contactIdOf(id) }),
@@ -185,6 +188,16 @@ export class Services {
         await this.#nextChange(name, scope);
       }
     });
+  }
+
+  /** An instance may replace another of its own service, as in a deploy. */
+  #checkNameIsFree(ownName: string, service: string): void {
+    const listed = this.#deps.listed({ name: ownName });
+    if (listed === undefined || listed.service === service) return;
+    const other =
+      typeof listed.service === 'string' ? `an instance of ${quote(listed.service)}` : 'an entity';
+    const detail = `${quote(ownName)} is already the name of ${other}, and all services share one set of names: choose another, such as ${quote(`${service}/${ownName}`)}`;
+    throw new DisgoverError('BAD_CONTACT', detail);
   }
 
   #nextChange(name: string, signal: Abortable | undefined): Promise<void> {

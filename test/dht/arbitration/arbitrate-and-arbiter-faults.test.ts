@@ -186,6 +186,7 @@ describe('Arbitration', () => {
       const { arbitration, asked, clock, faults } = guard(() => undefined);
       for (let i = 0; i < 150; i++) expect(arbitration.decide(incumbent, candidate)).to.equal(incumbent);
       expect([asked.count, faults.length]).to.deep.equal([100, 100]);
+      expect(() => arbitration.decideOrThrow(incumbent, candidate)).to.throw('paused for 60 s');
       clock.now = 60_000;
       arbitration.decide(incumbent, candidate);
       expect(asked.count).to.equal(101);

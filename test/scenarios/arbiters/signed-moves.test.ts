@@ -2,6 +2,7 @@
 // An entity of one owner that moves between processes with the owner's key, and processes whose clocks are wrong.
 
 import { expect } from 'chai';
+import { byPrefix } from '../../../arbiters/by-prefix.js';
 import { signed } from '../../../arbiters/signed.js';
 import { Identity } from '../../../src/base/identity/identity.js';
 import { limits } from '../../../src/base/limits.js';
@@ -175,4 +176,40 @@ describe('a signed contact', () => {
       );
     });
   }
+});
+
+describe('a client-only host that signs its contact again for new relays', () => {
+  for (const paused of [
+    [0, 2],
+    [1, 3],
+    [2, 4],
+  ])
+    it(`does not undo a move while the nodes ${paused} pause`, () =>
+      new SimulatedGroup().run(async (nodes) => {
+        await start(nodes, 5);
+        const successor = await startNode(nodes, 'successor', ofOwner());
+        const old = await startNode(nodes, 'old', { ...ofOwner(), listen: false });
+        await old.register({ name: 'another' });
+        await nodes.runtime.sleep(2_000);
+        const resumes = paused.map((i) => nodes.pause(`other-${i}`));
+        await nodes.runtime.sleep(1_500);
+        await old.register({ id, data: 'old' });
+        await nodes.runtime.sleep(5_000);
+        await successor.register({ id, data: 'new' });
+        await nodes.runtime.sleep(30_000);
+        for (const resume of resumes) resume();
+        await nodes.runtime.sleep(60_000);
+        await everybodyFinds(nodes, 'new');
+      }));
+});
+
+describe('the function of signed() without its other hooks', () => {
+  it('is refused by a node and by byPrefix, because it would accept any key', () =>
+    new SimulatedGroup().run(async (nodes) => {
+      const { arbiter } = signed();
+      const ofPrefixes = byPrefix({ 'dns/': signed() }).arbiter;
+      for (const alone of [arbiter, ofPrefixes])
+        await expectCode(nodes.start('node', [], { arbiter: alone }), 'ERR_BAD_OPTION');
+      expect(() => byPrefix({ 'dns/': arbiter })).to.throw('pass all of its result');
+    }));
 });
