@@ -96,11 +96,13 @@ export async function fetchByName(
   }
 }
 
-/** Libraries that take a `fetch` pass it fields of their own, so only a misspelled `key` is refused, and `tls`. */
+/** Libraries that take a `fetch` pass it fields of their own, so only a misspelled `key` and options of `connect` are refused. */
 function checkInit(init: unknown): void {
   if (typeof init === 'function') throw badOption('fetch: options must be an object, got function');
   if (Object(init).tls)
     throw badOption('fetch: tls has no effect: call an https: URL, and give TLS settings to the dispatcher');
+  if (Object(init).timeoutMs !== undefined)
+    throw badOption('fetch: timeoutMs has no effect: pass signal: AbortSignal.timeout(ms)');
   for (const name in init as object)
     if (name !== 'key' && /^key(?:s|of)?$/i.test(name))
       throw badOption(`fetch: unknown option ${quote(name)} (did you mean "key"?)`);

@@ -44,6 +44,11 @@ export function misplacedAddress(contact: Contact): string | undefined {
     return port ? isIp || host.includes('.') : isIp && path === '';
   }
 
+  function isOtherHost(text: string): boolean {
+    const host = parseAddress(text)?.[1];
+    return host !== undefined && !isOfNode(contact, host);
+  }
+
   function search(value: unknown, path: string, isAnnounced: boolean): string | undefined {
     if (typeof value === 'string') return isElsewhere(value, isAnnounced) ? path : undefined;
     if (typeof value !== 'object' || value === null) return undefined;
@@ -55,6 +60,13 @@ export function misplacedAddress(contact: Contact): string | undefined {
     return undefined;
   }
 
+  // A URL in a text, as after `JSON.stringify`.
+  if (typeof contact.data === 'string' && contact.data.includes('://')) return 'data';
+  const miscased = Object.entries(Object(contact.data)).find(
+    ([key, value]) =>
+      /^(?:Host|HOST|Address|ADDRESS)$/.test(key) && typeof value === 'string' && isOtherHost(value),
+  );
+  if (miscased !== undefined) return `data.${miscased[0]}`;
   // Other fields beside `data` belong to the arbiter.
   const beside = ADDRESS_KEYS.find(
     (key) => typeof contact[key] === 'string' && isElsewhere(contact[key], true),

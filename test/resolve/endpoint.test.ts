@@ -49,6 +49,9 @@ describe('endpointOf', () => {
     [{ address: '::', family: 'IPv6', port: 81 }, '127.0.0.1:81'],
     [{ url: 'https://0.0.0.0:81/api' }, '127.0.0.1:81', 'https', '/api'],
     [{ host: 'a', Port: 81 }, undefined],
+    [{ host: 'a', prot: 81 }, undefined],
+    [{ Host: 'db1', port: 81 }, undefined],
+    ['{"url":"http://db1:81"}', undefined],
     [{ uri: 'rediss://127.0.0.1:6380', port: 6380 }, undefined],
     [{ primary: 'rediss://db.example', port: 6380 }, undefined],
     [{ adminUrl: 'https://127.0.0.1:8443', port: 80 }, '127.0.0.1:80'],
@@ -127,6 +130,14 @@ describe('endpointOf', () => {
 });
 
 describe('wantsTls', () => {
+  it('is true for a host without a scheme whose other fields ask for TLS', () => {
+    const secure = [{ tls: true }, { secure: true }, { scheme: 'rediss' }, { protocol: 'https:' }];
+    const plain = [{}, { tls: false }, { protocol: 'tcp' }, { url: 'postgres://a', tls: true }];
+    const isSecure = (fields: object) =>
+      wantsTls(endpointOf(contact({ host: 'a', ...fields })) ?? expect.fail());
+    expect([...secure, ...plain].filter(isSecure)).to.deep.equal(secure);
+  });
+
   it('is true for the schemes whose connections begin with TLS', () => {
     const secure = [
       'https',

@@ -21,6 +21,7 @@ describe('the options of a resolver', () => {
     ['a callback for fetch', () => names.fetch('http://db/', callback), 'got function'],
     ['a misspelled key of fetch', () => names.fetch('http://db/', { keyOf: 'a' } as never), 'mean "key"'],
     ['tls in fetch', () => names.fetch('http://db/', { tls: true } as never), 'https: URL'],
+    ['timeoutMs in fetch', () => names.fetch('http://db/', { timeoutMs: 1 } as never), 'AbortSignal'],
     ['a string as tls', () => names.socket('db', { tls: 'false' as never }), 'true, false or'],
     [
       'a misspelled option in tls',
