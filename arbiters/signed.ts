@@ -234,3 +234,6 @@ function checkRoomToWithdraw({ id, data: _, ...rest }: Contact): void {
 function seqOf({ seq }: Contact): number {
   return isClock(seq) ? seq : 0;
 }
+
+// Without a call, `...signed` would spread nothing, and the node would run unsigned. This makes a node refuse it.
+Object.assign(described(signed, 'signed without a call'), { arbiter: signed });

@@ -161,9 +161,14 @@ function parseEndpoint(wholeAddress: string, type: string, endpoint: string): Tr
 }
 
 function badUrl(text: string, reason: string): DisgoverError {
-  return new DisgoverError('BAD_URL', `${quote(text)}: ${reason}`);
+  return new DisgoverError('BAD_URL', `${quoteSeed(text)}: ${reason}`);
 }
 
 function badSeed(text: string, reason: string): DisgoverError {
-  return new DisgoverError('BAD_SEED', `${quote(text)}: ${reason}`);
+  return new DisgoverError('BAD_SEED', `${quoteSeed(text)}: ${reason}`);
+}
+
+/** Messages end up in logs, so they leave out a password. */
+function quoteSeed(text: string): string {
+  return quote(text.replace(/^([a-z]+:\/\/)?.*@/is, '$1…@'));
 }

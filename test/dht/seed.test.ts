@@ -54,6 +54,11 @@ describe('parseAddress', () => {
     });
   }
 
+  it('leaves a password out of its message', () => {
+    for (const text of ['tcp://user:secret@h:1', 'ws://user:secret@h:1/a', 'user:secret@h:1'])
+      expect(() => parseAddress(text, 'own')).to.throw(/^(?!.*secret).*@h:1/);
+  });
+
   for (const [what, text] of Object.entries({
     credentials: 'ws://user:secret@h:1/a',
     'a query': 'ws://h:1/a?token=b',

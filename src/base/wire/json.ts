@@ -295,7 +295,10 @@ function checkPlain(value: object, path: string): void {
   const code = ['Date', 'Map', 'Set', 'RegExp', 'Promise', 'WeakMap', 'WeakSet'].includes(name)
     ? 'NOT_SERIALIZABLE'
     : 'NOT_PLAIN';
-  throw new Refusal(code, `${path === '' ? 'the contact' : shown(path)} is a ${shown(name)}`);
+  throw new Refusal(
+    code,
+    `${path === '' ? 'the contact' : shown(path)} is a ${shown(name)}: convert it to JSON`,
+  );
 }
 
 /** Refuses an object that contains a Proxy. The portable test is that a Proxy cannot be cloned. */
