@@ -181,7 +181,7 @@ export class ContactBuilder {
     const version = this.nextOf(latest, input);
     const own = contacts.registrations.get(input.id);
     if (own === undefined || latest?.equals(own) || arbitration.isKnownToMerge(version)) return version;
-    const afterOwn = this.nextOf(own, input);
+    const afterOwn = this.fill(input.draft(), own);
     return arbitration.prefersStored(afterOwn, version) ? afterOwn : version;
   }
 
