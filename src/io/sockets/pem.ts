@@ -27,6 +27,8 @@ export function pemOf(saved: string | Uint8Array, name = 'PEM'): string {
  * @throws DisgoverError `ERR_TLS_KEY_MISMATCH`.
  */
 export function checkWholePems(prefix: string, tls: object): void {
+  // With it, Node.js reads none of these fields.
+  if (Reflect.get(tls, 'secureContext')) return;
   for (const [field, value] of Object.entries(tls))
     if (['ca', 'cert', 'key', 'crl'].includes(field))
       for (const one of [value].flat())
