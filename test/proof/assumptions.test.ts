@@ -126,7 +126,7 @@ describe('Ledger', () => {
   it("responds like the model's node to random requests", async () => {
     const runtime = new VirtualRuntime({ seed: 1 });
     const model = new SeatModel(RULE, leases);
-    const [tick, replace] = model.ticks as [Step, Step];
+    const [tick, replace] = model.ticksOf(model.first, 0) as [Step, Step];
     // A real ledger chooses for itself when it discards a book.
     const steps = model.steps.filter(
       ({ request, unlessOwner }) => request !== undefined || unlessOwner !== undefined,

@@ -3,25 +3,29 @@
 import * as product from '../../src/dht/features/claim/pledges/rules.js';
 import {
   leaseStartOf,
+  majorityOf,
   NEVER,
   type Receipt,
   verdictOnRequest,
 } from '../../src/dht/features/claim/pledges/rules.js';
 
-/** The product's pure functions, and four facts of `ledger.ts` and `keeper.ts` that `seat.ts` restates. */
+/** The product's pure functions, four facts of `ledger.ts` and `keeper.ts` that `seat.ts` restates, and the operator's duty. */
 export const RULE = {
   ...product,
   needsName: true,
   noticesNewEdition: true,
   keepsEarlierEdition: true,
   forgetsByStarting: true,
+  hasOneMajority: true,
 };
 
 export type Rule = typeof RULE;
 
 export interface Size {
-  readonly nodes: number;
-  readonly quorum: number;
+  /** The keepers' lists, with a letter for each seat. */
+  readonly lists: readonly string[];
+  /** The seats in which nodes run. Default: each seat of a list, once. */
+  readonly seats?: string;
   /** The leases of the hosts A and B, in ticks. The longer one is `maxLeaseMs`. */
   readonly leases: readonly [number, number];
 }
@@ -52,7 +56,7 @@ export interface Flaw {
 }
 
 function flaw(about: string, changes: Partial<Rule>, size: Partial<Size> = {}): Flaw {
-  return { about, rule: { ...RULE, ...changes }, size: { nodes: 3, quorum: 2, leases: [2, 1], ...size } };
+  return { about, rule: { ...RULE, ...changes }, size: { lists: ['abc'], leases: [2, 1], ...size } };
 }
 
 function waitingFor(maxLeaseMs: number): Partial<Rule> {
@@ -64,7 +68,38 @@ function waitingFor(maxLeaseMs: number): Partial<Rule> {
 const SHORTEST: Partial<Size> = { leases: [1, 1] };
 
 export const FLAWS = {
-  majority: flaw('twice as many nodes listen as the quorum', {}, { ...SHORTEST, nodes: 4 }),
+  seat: flaw('two processes run in one seat', {}, { ...SHORTEST, seats: 'aabc' }),
+  majority: flaw(
+    'half of a list is enough',
+    { areEnough: (keepers) => keepers.some(({ list }) => keepers.length >= list.length / 2) },
+    { ...SHORTEST, lists: ['ab'] },
+  ),
+  each: flaw(
+    "a majority of one keeper's list is enough",
+    {
+      areEnough: (keepers) =>
+        keepers.some(
+          ({ list }) => keepers.filter(({ seat }) => list.includes(seat)).length >= majorityOf(list),
+        ),
+    },
+    { ...SHORTEST, lists: ['abcde', 'abc'] },
+  ),
+  guess: flaw(
+    "a host goes by its own list, and not by the keepers'",
+    {
+      areEnough: (keepers) =>
+        ['a', 'abc'].some((list) =>
+          product.areEnough(keepers.map(({ seat }) => ({ seat, list: [...list] }))),
+        ),
+    },
+    SHORTEST,
+  ),
+  both: flaw(
+    'majorities of two lists run at once',
+    { hasOneMajority: false },
+    { ...SHORTEST, lists: ['a', 'abc'] },
+  ),
+  third: flaw('the keepers have three lists', {}, { ...SHORTEST, lists: ['abx', 'aby', 'c'], seats: 'abc' }),
   names: flaw('a node counts although it lacks the name', { needsName: false }, SHORTEST),
   refusal: flaw('a node pledges a name that another host has', { verdictOnName: () => 'pledge' }, SHORTEST),
   order: flaw(
@@ -81,7 +116,11 @@ export const FLAWS = {
     { countsSinceAfter: (countedSince) => countedSince },
     { leases: [3, 2] },
   ),
-  start: flaw('a node counts from before it started', { forgetsByStarting: false }, { leases: [3, 1] }),
+  start: flaw(
+    'a node counts from before it started',
+    { forgetsByStarting: false },
+    { lists: ['a', 'abc'], leases: [3, 1] },
+  ),
   age: flaw('a young node counts for a new claim', waitingFor(0)),
   longest: flaw('a node is young only for the shorter lease', waitingFor(1), { leases: [3, 1] }),
   unbroken: flaw(

@@ -2,8 +2,9 @@
 // has resumed its lease after the other has owned it.
 
 import { NEVER } from '../../src/dht/features/claim/pledges/rules.js';
+import { type Layout, type Lists, layoutOf } from './layout.js';
 import type { Rule, Size } from './rule.js';
-import { HOST_NAMES, HOSTS, SeatModel, ticksBetween } from './seat.js';
+import { HOST_NAMES, HOSTS, NOBODY, SeatModel, ticksBetween } from './seat.js';
 import { EMPTY_SET, type Event, FIRST_SET, SeatSets, type Turn } from './seat-sets.js';
 
 export interface Result {
@@ -19,49 +20,47 @@ interface Move {
   readonly event: Event;
   /** For each host, when its lease ends after the event. NEVER without one. */
   readonly ends: readonly number[];
+  /** What the nodes run with after the event. */
+  readonly lists: Lists;
+  /** The nodes that a lease has counted. */
+  readonly votes?: Lists;
 }
 
-/** One entry for each seat. */
-interface Seats {
+interface Group extends Move {
+  /** One for each seat. */
   readonly sets: readonly number[];
-  readonly votes: readonly number[];
-}
-
-interface Group extends Move, Seats {
   readonly before: Group | undefined;
   /** The host that has a lease, although the other one has won the name since. */
   readonly replaced?: number | undefined;
 }
 
-export function search(rule: Rule, { nodes, quorum, leases }: Size): Result {
-  const seatSets = new SeatSets(new SeatModel(rule, leases));
-  const start: Move = { event: { type: 'start' }, ends: [NEVER, NEVER] };
-  const [seats] = waysToCount(seatSets, Array(nodes).fill(FIRST_SET), start, 0);
-  const first: Group = { ...start, ...(seats as Seats), before: undefined };
-  // It is also the queue, since a set's iterator visits entries that are added later.
-  const groups = new Set([first]);
+export function search(rule: Rule, size: Size): Result {
+  const seatSets = new SeatSets(new SeatModel(rule, size.leases));
+  const layout = layoutOf(rule, size);
+  const groups = new Groups(seatSets, layout);
   const seen = new Set<string>();
   const resultOf = (counterexample?: string[]): Result => ({
     seatStates: seatSets.stateCount,
-    groupStates: groups.size,
+    groupStates: groups.all.size,
     seen,
     counterexample,
   });
-  for (const before of groups)
-    for (const move of movesFrom(before.ends, rule, leases))
-      for (const { sets, votes } of waysToCount(
-        seatSets,
-        before.sets,
-        move,
-        move.event.type === 'lease' ? quorum : 0,
-      )) {
-        const replaced = replacedAfter(move, before);
-        const group: Group = { event: move.event, ends: move.ends, sets, votes, before, replaced };
-        if (replaced !== undefined && (move.ends[replaced] as number) > 0)
-          return resultOf(explain(group, seatSets));
-        seen.add(titleOf(move.event));
-        addUnlessCovered(group, groups, seatSets);
-      }
+  for (const lists of layout.running) {
+    const start: Move = { event: { type: 'start' }, ends: [NEVER, NEVER], lists };
+    const sets = lists.map((_, seat) => seatSets.next(FIRST_SET, turnOf(start, seat)));
+    groups.add({ ...start, sets, before: undefined });
+  }
+  for (const before of groups.all)
+    for (const move of movesFrom(before, rule, size.leases, layout)) {
+      const sets = before.sets.map((set, seat) => seatSets.next(set, turnOf(move, seat)));
+      if (sets.includes(EMPTY_SET)) continue;
+      const replaced = replacedAfter(move, before);
+      const group: Group = { ...move, sets, before, replaced };
+      if (replaced !== undefined && (move.ends[replaced] as number) > 0)
+        return resultOf(explain(group, seatSets, size, layout));
+      seen.add(titleOf(move.event));
+      groups.add(group);
+    }
   return resultOf();
 }
 
@@ -70,85 +69,94 @@ function replacedAfter({ event, ends }: Move, { replaced }: Group): number | und
   return host !== undefined && ends[host] !== NEVER ? host : undefined;
 }
 
-function* movesFrom(ends: readonly number[], rule: Rule, leases: Size['leases']): Generator<Move> {
+function* movesFrom(
+  { ends, lists }: Move,
+  rule: Rule,
+  leases: Size['leases'],
+  layout: Layout,
+): Generator<Move> {
   const recede = (end: number, host: number) =>
     end === NEVER ? NEVER : Math.max(end - 1, 1 - (leases[host] as number));
-  yield { event: { type: 'tick', isRunning: ends.map((end) => end > 0) }, ends: ends.map(recede) };
+  const tick: Event = { type: 'tick', isRunning: ends.map((end) => end > 0) };
+  for (const next of layout.running) yield { event: tick, ends: ends.map(recede), lists: next };
   for (const host of HOSTS) {
     const runsUntil = ends[host] as number;
     const endsWith = (end: number) => ends.map((other, i) => (i === host ? end : other));
-    if (runsUntil !== NEVER) yield { event: { type: 'release', host }, ends: endsWith(NEVER) };
+    if (runsUntil !== NEVER) yield { event: { type: 'release', host }, ends: endsWith(NEVER), lists };
     for (const instant of ticksBetween(1 - leases[host], 0)) {
       const end = rule.leaseEndOf(instant, leases[host], 1);
-      if (end > runsUntil) yield { event: { type: 'lease', host, instant, runsUntil }, ends: endsWith(end) };
+      if (end <= runsUntil) continue;
+      const event: Event = { type: 'lease', host, instant, runsUntil };
+      for (const votes of layout.enough) yield { event, ends: endsWith(end), lists, votes };
     }
   }
 }
 
-/** All ways in which the seats can go through the move, and give it this many votes. */
-function waysToCount(seatSets: SeatSets, sets: readonly number[], move: Move, total: number): Seats[] {
-  let ways: (Seats & { readonly missing: number })[] = [{ sets: [], votes: [], missing: total }];
-  for (const set of sets) {
-    const longer: typeof ways = [];
-    for (let votes = 0; votes <= total; votes++) {
-      const next = seatSets.next(set, turnOf(move, votes));
-      if (next === EMPTY_SET) break;
-      for (const way of ways.filter(({ missing }) => missing >= votes))
-        longer.push({
-          sets: [...way.sets, next],
-          votes: [...way.votes, votes],
-          missing: way.missing - votes,
-        });
-    }
-    ways = longer;
+function turnOf({ event, ends, lists, votes }: Move, seat: number): Turn {
+  const owners = ends.map((end) => end !== NEVER);
+  return { event, list: lists[seat] as number, vote: votes?.[seat] ?? NOBODY, owners };
+}
+
+/** The groups that no other covers. A covered group has no future that its cover lacks, so the search leaves it out. */
+class Groups {
+  /** It is also the queue, since a set's iterator visits entries that are added later. */
+  readonly all = new Set<Group>();
+  readonly #seatSets: SeatSets;
+  readonly #kinds: Layout['kinds'];
+  /** Only groups with the same leases and lists can cover each other. */
+  readonly #comparable = new Map<string, Set<Group>>();
+
+  constructor(seatSets: SeatSets, { kinds }: Layout) {
+    this.#seatSets = seatSets;
+    this.#kinds = kinds;
   }
-  return ways.filter(({ missing }) => missing === 0);
+
+  add(group: Group): void {
+    const roles = group.lists.map((list, seat) => `${this.#kinds[seat]}:${list}`).sort();
+    const key = `${group.ends} ${group.replaced} ${roles.join(' ')}`;
+    const others = this.#comparable.get(key) ?? new Set();
+    for (const other of others) if (this.#covers(other, group)) return;
+    for (const other of others)
+      if (this.#covers(group, other) && others.delete(other)) this.all.delete(other);
+    this.#comparable.set(key, others.add(group));
+    this.all.add(group);
+  }
+
+  /** Whether each set of `small` lies in another set of `large`, whose seat is of the same kind. */
+  #covers(large: Group, small: Group): boolean {
+    const matches = (seat: number, usedBits: number): boolean =>
+      seat === small.sets.length ||
+      large.sets.some(
+        (set, i) =>
+          (usedBits & (1 << i)) === 0 &&
+          this.#kinds[i] === this.#kinds[seat] &&
+          this.#seatSets.includes(set, small.sets[seat] as number) &&
+          matches(seat + 1, usedBits | (1 << i)),
+      );
+    return matches(0, 0);
+  }
 }
 
-function turnOf({ event, ends }: Move, votes: number): Turn {
-  return { event, votes, owners: ends.map((end) => end !== NEVER) };
-}
-
-/** A covered group has no future that its cover lacks, so the search leaves it out. */
-function addUnlessCovered(group: Group, groups: Set<Group>, seatSets: SeatSets): void {
-  for (const other of groups) if (covers(other, group, seatSets)) return;
-  for (const other of groups) if (covers(group, other, seatSets)) groups.delete(other);
-  groups.add(group);
-}
-
-/** Whether the leases are the same, and each set of `small` lies in another set of `large`. Seats are interchangeable. */
-function covers(large: Group, small: Group, seatSets: SeatSets): boolean {
-  if (large.ends[0] !== small.ends[0] || large.ends[1] !== small.ends[1]) return false;
-  if (large.replaced !== small.replaced) return false;
-  const matches = (seat: number, usedBits: number): boolean =>
-    seat === small.sets.length ||
-    large.sets.some(
-      (set, i) =>
-        (usedBits & (1 << i)) === 0 &&
-        seatSets.includes(set, small.sets[seat] as number) &&
-        matches(seat + 1, usedBits | (1 << i)),
-    );
-  return matches(0, 0);
-}
-
-function explain(last: Group, seatSets: SeatSets): string[] {
+function explain(last: Group, seatSets: SeatSets, size: Size, { seats }: Layout): string[] {
   const path: Group[] = [];
   for (let group: Group | undefined = last; group; group = group.before) path.unshift(group);
-  const runs = last.sets.map((_, seat) =>
-    seatSets.explain(path.map((group) => turnOf(group, group.votes[seat] as number))),
-  );
+  const runs = seats.map((_, seat) => seatSets.explain(path.map((group) => turnOf(group, seat))));
+  const textOf = (lists: Lists) =>
+    lists
+      .flatMap((list, seat) => (list === NOBODY ? [] : `${seats[seat]} of ${size.lists[list]}`))
+      .join(', ');
   const lines: string[] = [];
   let now = 0;
-  for (const [i, { event, ends, votes }] of path.entries()) {
+  for (const [i, { event, ends, lists, votes = [], before }] of path.entries()) {
     if (event.type === 'tick') now++;
+    if (`${lists}` !== `${before?.lists}`) lines.push(`tick ${now}: the keepers are ${textOf(lists)}`);
     if (event.type === 'release') lines.push(`tick ${now}: ${titleOf(event)}`);
     if (event.type === 'lease') {
-      const voters = votes.flatMap((count, seat) => Array(count).fill(seat + 1)).join(', ');
       const span = `from ${now + event.instant} until ${now + (ends[event.host] as number)}`;
-      lines.push(`tick ${now}: ${titleOf(event)} ${span}, by nodes ${voters}`);
+      lines.push(`tick ${now}: ${titleOf(event)} ${span}, by ${textOf(votes)}`);
     }
     for (const [seat, run] of runs.entries())
-      lines.push(...(run[i] as string[]).map((text) => `tick ${now}:   node ${seat + 1} ${text}`));
+      lines.push(...(run[i] as string[]).map((text) => `tick ${now}:   ${seats[seat]} ${text}`));
   }
   const fault = last.ends.every((end) => end > 0)
     ? 'both own the name'

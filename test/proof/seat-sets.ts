@@ -8,9 +8,10 @@
 import { createHash } from 'node:crypto';
 import {
   after,
-  countVotes,
   type Host,
+  hasVote,
   keyOf,
+  NOBODY,
   type Seat,
   type SeatModel,
   type Step,
@@ -27,8 +28,10 @@ export type Event =
 /** An event as it concerns one seat. */
 export interface Turn {
   readonly event: Event;
-  /** How many of the seat's nodes a lease has counted. */
-  readonly votes: number;
+  /** The list of the seat's node after the event, or NOBODY. */
+  readonly list: number;
+  /** The list of the node that a lease has counted, or NOBODY. */
+  readonly vote: number;
   /** For each host, whether it has a lease after the event. */
   readonly owners: readonly boolean[];
 }
@@ -50,9 +53,9 @@ export class SeatSets {
   readonly #model: SeatModel;
   readonly #states: Seat[] = [];
   readonly #statesByKey = new Map<string, number>();
-  // For each state, the results of the model's steps, and of its ticks with each of the four sets of running leases.
+  // For each state, the results of the model's steps, and of its ticks with each list and set of running leases.
   readonly #afterSteps: (number[] | undefined)[] = [];
-  readonly #afterTicks: (number[] | undefined)[] = [];
+  readonly #afterTicks: (number[] | undefined)[][] = [];
   /** For each state, the last call of `#close` that has reached it. */
   readonly #marks: number[] = [];
   #lastMark = 0;
@@ -72,7 +75,7 @@ export class SeatSets {
 
   /** The set after the event, and any steps that follow it. */
   next(set: number, turn: Turn): number {
-    const isBystander = turn.event.type !== 'tick' && turn.votes === 0;
+    const isBystander = turn.event.type !== 'tick' && turn.event.type !== 'start' && turn.vote === NOBODY;
     const key = `${set} ${JSON.stringify(isBystander ? turn.owners : turn)}`;
     let result = this.#results.get(key);
     if (result === undefined) {
@@ -92,7 +95,7 @@ export class SeatSets {
 
   /** A shortest run of the seat through the turns: the steps that follow each event. */
   explain(turns: readonly Turn[]): string[][] {
-    const { steps, ticks } = this.#model;
+    const { steps } = this.#model;
     let trails = new Map<number, Trail>([[0, { before: undefined, turn: 0, text: '', length: 0 }]]);
     for (const [i, turn] of turns.entries()) {
       const reached = new Map<number, Trail>();
@@ -103,9 +106,12 @@ export class SeatSets {
         reached.delete(state);
         reached.set(state, { before, turn: i, text, length });
       };
-      for (const [state, trail] of trails)
+      for (const [state, trail] of trails) {
+        const ticks =
+          turn.event.type === 'tick' ? this.#model.ticksOf(this.#states[state] as Seat, turn.list) : [];
         for (const [j, next] of this.#afterEvent(state, turn).entries())
-          reach(next, trail, turn.event.type === 'tick' ? (ticks[j] as Step).text : '');
+          reach(next, trail, ticks[j]?.text ?? '');
+      }
       const allowed = this.#allowedSteps(turn);
       for (const [state, trail] of reached)
         for (const j of allowed)
@@ -142,17 +148,17 @@ export class SeatSets {
     );
   }
 
-  #afterEvent(state: number, { event, votes }: Turn): readonly number[] {
+  #afterEvent(state: number, { event, list, vote }: Turn): readonly number[] {
+    const seat = this.#states[state] as Seat;
+    if (event.type === 'start') return [this.#stateOf({ ...seat, list })];
     if (event.type === 'tick') {
-      const index = 4 * state + Number(event.isRunning[0]) + 2 * Number(event.isRunning[1]);
-      const seat = () => withRunningLeases(this.#states[state] as Seat, event.isRunning);
-      this.#afterTicks[index] ??= this.#apply(seat(), this.#model.ticks);
-      return this.#afterTicks[index];
+      const known = this.#afterTicks[state] as (number[] | undefined)[];
+      const index = 4 * (list - NOBODY) + Number(event.isRunning[0]) + 2 * Number(event.isRunning[1]);
+      known[index] ??= this.#apply(withRunningLeases(seat, event.isRunning), this.#model.ticksOf(seat, list));
+      return known[index];
     }
-    if (event.type !== 'lease') return [state];
-    return countVotes(this.#states[state] as Seat, event.host, event.instant, event.runsUntil) >= votes
-      ? [state]
-      : [];
+    if (event.type !== 'lease' || vote === NOBODY) return [state];
+    return hasVote(seat, event.host, vote, event.instant, event.runsUntil) ? [state] : [];
   }
 
   #successorsOf(state: number): readonly number[] {
@@ -170,7 +176,7 @@ export class SeatSets {
     if (known !== undefined) return known;
     this.#statesByKey.set(key, this.#states.length);
     this.#afterSteps.push(undefined);
-    this.#afterTicks.push(undefined, undefined, undefined, undefined);
+    this.#afterTicks.push([]);
     this.#marks.push(0);
     return this.#states.push(seat) - 1;
   }

@@ -9,6 +9,8 @@ import { countsFor, type Rule, type Size } from './rule.js';
 export type Host = 0 | 1;
 export const HOSTS: readonly Host[] = [0, 1];
 export const HOST_NAMES = ['A', 'B'] as const;
+/** In place of a list: no node runs in the seat, or a host does not count it. */
+export const NOBODY = -1;
 
 interface Book {
   readonly expiresAt: number;
@@ -24,6 +26,8 @@ interface Vote {
   /** Whether they also count for a host without a lease. */
   readonly isForNewClaim: boolean;
   readonly isOfFormerNode: boolean;
+  /** The list of the node that has given it. */
+  readonly list: number;
 }
 
 /** What concerns one host. */
@@ -38,6 +42,8 @@ interface Side {
 }
 
 export interface Seat {
+  /** The index of the present node's list, or NOBODY. */
+  list: number;
   listensSince: number;
   forgotAt: number;
   /**
@@ -75,8 +81,6 @@ export class SeatModel {
   readonly first: Seat;
   /** What can happen within a tick, in any order and any number of times. */
   readonly steps: readonly Step[];
-  /** The ways to get to the next tick. */
-  readonly ticks: readonly Step[];
   readonly #rule: Rule;
   readonly #leases: Size['leases'];
   readonly #maxLease: number;
@@ -91,6 +95,7 @@ export class SeatModel {
     this.#longAgo = 1 - this.#maxLease;
     const side: Side = { book: undefined, trustsBook: false, isUnbroken: false, votes: [] };
     this.first = {
+      list: 0,
       listensSince: this.#longAgo - this.#maxLease,
       forgotAt: this.#longAgo,
       pledge: undefined,
@@ -103,10 +108,15 @@ export class SeatModel {
         change: (seat) => expiryOfPledge(seat) <= 0 && this.#discardPledge(seat),
       },
     ];
-    this.ticks = [
-      { text: '', change: (seat) => this.#tick(seat) },
-      { text: 'is replaced by an empty node', change: (seat) => this.#tickAndReplace(seat) },
-    ];
+  }
+
+  /** The ways to get to the next tick, in which the seat's node has the list. Only a new node can have another one. */
+  ticksOf(seat: Seat, list: number): Step[] {
+    const stays: Step = { text: '', change: (next) => this.#tick(next) };
+    const text = list === NOBODY ? 'stops' : seat.list === NOBODY ? 'starts' : 'is replaced by an empty node';
+    const isReplaced: Step = { text, change: (next) => this.#tickAndReplace(next, list) };
+    if (seat.list !== list) return [isReplaced];
+    return list === NOBODY ? [stays] : [stays, isReplaced];
   }
 
   #stepsOf(host: Host): Step[] {
@@ -134,6 +144,7 @@ export class SeatModel {
 
   /** `Ledger.apply`, and then the response at the host's `Keeper`. */
   #exchange(seat: Seat, host: Host, { action, knowsEdition, isStale }: Request): void {
+    if (seat.list === NOBODY) return;
     const side = seat.sides[host];
     const verdict = this.#rule.verdictOnRequest(
       side.book && { edition: 1, number: side.book.isPastRemovals ? 2 : 0 },
@@ -155,10 +166,7 @@ export class SeatModel {
       isPastRemovals: book.isPastRemovals || isReceipt,
     };
     if (isReceipt)
-      side.votes = merge(
-        side.votes,
-        this.#votesOf(host, -seat.listensSince, -side.book.countsSince, side.isUnbroken),
-      );
+      side.votes = merge(side.votes, this.#votesOf(host, seat, -side.book.countsSince, side.isUnbroken));
   }
 
   #beginBook(seat: Seat, host: Host): Book {
@@ -204,8 +212,14 @@ export class SeatModel {
   }
 
   /** Tabulates `leaseStartOf` for a receipt of the present tick. */
-  #votesOf(host: Host, listenedMs: number, countedMs: number, isUnbroken: boolean): readonly Vote[] {
-    const key = `${host} ${listenedMs} ${countedMs} ${isUnbroken}`;
+  #votesOf(
+    host: Host,
+    { list, listensSince }: Seat,
+    countedMs: number,
+    isUnbroken: boolean,
+  ): readonly Vote[] {
+    const listenedMs = -listensSince;
+    const key = `${host} ${list} ${listenedMs} ${countedMs} ${isUnbroken}`;
     const known = this.#votesByReceipt.get(key);
     if (known !== undefined) return known;
     const lease = this.#leases[host];
@@ -222,7 +236,7 @@ export class SeatModel {
       const runsUntil = ends.find(counts);
       return runsUntil === undefined
         ? []
-        : { instant, runsUntil, isForNewClaim: counts(NEVER), isOfFormerNode: false };
+        : { instant, runsUntil, isForNewClaim: counts(NEVER), isOfFormerNode: false, list };
     });
     this.#votesByReceipt.set(key, votes);
     return votes;
@@ -249,10 +263,12 @@ export class SeatModel {
   }
 
   /** A tick is one instant, at which only one node of a seat may listen. */
-  #tickAndReplace(seat: Seat): void {
+  #tickAndReplace(seat: Seat, list: number): void {
     this.#tick(seat);
-    seat.listensSince = 0;
-    seat.forgotAt = this.#startOf(seat);
+    seat.list = list;
+    // The age of an empty seat means nothing, and would only multiply the states.
+    seat.listensSince = list === NOBODY ? this.first.listensSince : 0;
+    seat.forgotAt = Math.max(this.#startOf(seat), this.#longAgo);
     seat.pledge = undefined;
     for (const side of seat.sides) {
       this.#endEdition(side);
@@ -271,10 +287,16 @@ export function after(seat: Seat, step: Step): Seat {
   return next;
 }
 
-/** How many nodes of the seat count for a lease from the instant. */
-export function countVotes({ sides }: Seat, host: Host, instant: number, runsUntil: number): number {
+/** Whether a node of the seat that has the list counts for a lease from the instant. */
+export function hasVote(
+  { sides }: Seat,
+  host: Host,
+  list: number,
+  instant: number,
+  runsUntil: number,
+): boolean {
   const counts = (vote: Vote) => (runsUntil === NEVER ? vote.isForNewClaim : vote.runsUntil <= runsUntil);
-  return sides[host].votes.filter((vote) => vote.instant === instant && counts(vote)).length;
+  return sides[host].votes.some((vote) => vote.instant === instant && vote.list === list && counts(vote));
 }
 
 /** The seat at the end of a tick in which these hosts' leases have run. */
@@ -288,9 +310,15 @@ export function withRunningLeases(seat: Seat, isRunning: readonly boolean[]): Se
 }
 
 /** Equal for equal states. Each number is one character, which is several times faster than JSON. */
-export function keyOf({ listensSince, forgotAt, pledge, sides }: Seat): string {
+export function keyOf({ list, listensSince, forgotAt, pledge, sides }: Seat): string {
   const code = (value = NEVER) => (value === NEVER ? 0 : (64 + value) | 0);
-  const codes = [code(listensSince), code(forgotAt), code(pledge?.host), code(pledge?.earlierExpiresAt)];
+  const codes = [
+    code(list),
+    code(listensSince),
+    code(forgotAt),
+    code(pledge?.host),
+    code(pledge?.earlierExpiresAt),
+  ];
   for (const { book, trustsBook, isUnbroken, votes } of sides) {
     codes.push(
       code(book?.expiresAt),
@@ -303,7 +331,7 @@ export function keyOf({ listensSince, forgotAt, pledge, sides }: Seat): string {
       codes.push(
         code(vote.instant),
         code(vote.runsUntil),
-        Number(vote.isOfFormerNode) + 2 * Number(vote.isForNewClaim),
+        Number(vote.isOfFormerNode) + 2 * Number(vote.isForNewClaim) + 4 * vote.list,
       );
   }
   return String.fromCharCode(...codes);
