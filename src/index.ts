@@ -64,6 +64,7 @@ export {
   parseContactId,
 } from './base/id/contact-id.js';
 export { Identity, idOfKey } from './base/identity/identity.js';
+export type { KeeperStatus } from './base/keepers.js';
 export type { ArbiterFault } from './dht/arbitration/arbitrate.js';
 export type { Conflict, Displacement, Equivocation } from './dht/arbitration/conflict.js';
 export type { DisgoverEvents } from './dht/events.js';

@@ -38,8 +38,7 @@ function importsOf(source: string): Import[] {
 function targetOf(from: string, specifier: string): string {
   if (specifier === '#platform') return 'src/base/platform/platform.ts';
   if (specifier === '#listening') return 'src/dht/kademlia/listening.ts';
-  if (specifier === '#claimant') return 'src/dht/features/claim/claimant/claimant.ts';
-  if (specifier === '#serving' || specifier === '#proving') return `src/node/${specifier.slice(1)}.ts`;
+  if (specifier === '#serving' || specifier === '#claiming') return `src/node/${specifier.slice(1)}.ts`;
   if (specifier.startsWith('.')) return posix.join(posix.dirname(from), specifier).replace(/\.js$/, '.ts');
   if (specifier.startsWith('node:')) return specifier;
   return specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');

@@ -11,7 +11,7 @@ import type { ActorsOptions } from './types.js';
 
 const NAMES = [
   ...(['prefix', 'url', 'activate', 'deactivate', 'refusal', 'data', 'tls', 'trustProxy'] as const),
-  ...(['idleMs', 'leaseMs', 'timeoutMs', 'graceMs', 'maxWaiting', 'maxActors'] as const),
+  ...(['idleMs', 'leaseMs', 'timeoutMs', 'graceMs', 'maxWaiting', 'maxActors', 'announce'] as const),
 ] satisfies (keyof ActorsOptions<unknown>)[];
 
 /** Longer than a claim's own deadline, so that a call fails with the claim's more telling error. */
@@ -26,14 +26,14 @@ export type Settings = ReturnType<typeof settingsOf>;
 export function settingsOf<Actor>(
   options: ActorsOptions<Actor>,
   key: string,
-  maxLeaseMs: number | undefined,
+  { maxLeaseMs, isSelf }: { readonly maxLeaseMs: number; readonly isSelf: boolean },
 ) {
   checkOptionNames('actors', options, NAMES);
   const { prefix, url, activate, deactivate, data = {}, tls = {}, trustProxy = true } = options;
-  const { idleMs = 60_000, leaseMs = maxLeaseMs ?? limits.claimDeadMs, graceMs = 10_000 } = options;
+  const { idleMs = 60_000, leaseMs = maxLeaseMs, graceMs = 10_000 } = options;
   // In a group that has just started, a claim waits for maxLeaseMs, however short its own lease is.
-  const { timeoutMs = (maxLeaseMs ?? leaseMs) + TIMEOUT_BEYOND_LEASE_MS } = options;
-  const { maxWaiting = 10_000, maxActors = 100_000 } = options;
+  const { timeoutMs = maxLeaseMs + TIMEOUT_BEYOND_LEASE_MS } = options;
+  const { maxWaiting = 10_000, maxActors = 100_000, announce = true } = options;
   if (typeof prefix !== 'string' || prefix === '')
     throw badValue('actors: prefix', 'a string such as "room/"', prefix);
   if (typeof activate !== 'function') throw badValue('actors: activate', 'a function', activate);
@@ -45,8 +45,9 @@ export function settingsOf<Actor>(
   if (typeof trustProxy !== 'boolean' && typeof trustProxy !== 'function')
     throw badValue('actors: trustProxy', 'a boolean or a function', trustProxy);
   if (idleMs !== Number.POSITIVE_INFINITY) checkDuration('idleMs', idleMs);
+  checkType('announce', announce, 'boolean');
   checkLease(leaseMs);
-  if (maxLeaseMs !== undefined && leaseMs > maxLeaseMs)
+  if (!isSelf && leaseMs > maxLeaseMs)
     throw badValue('actors: leaseMs', `at most the node's maxLeaseMs of ${maxLeaseMs}`, leaseMs);
   checkDuration('timeoutMs', timeoutMs);
   checkDuration('graceMs', graceMs, 0);
@@ -68,5 +69,6 @@ export function settingsOf<Actor>(
     graceMs,
     maxWaiting,
     maxActors,
+    announce,
   };
 }

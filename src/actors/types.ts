@@ -34,10 +34,12 @@ export interface ActorsOptions<Actor, Data extends object = object> {
   readonly idleMs?: number | undefined;
   /**
    * How long a host may be unresponsive before it stops its actors and others start them. The node's `maxLeaseMs` is both
-   * the default and the limit. Without that option, the default is 5000.
+   * the default and the limit.
    */
   readonly leaseMs?: number | undefined;
-  /** How long a call may wait for its actor. Default: 15000 more than the node's `maxLeaseMs`, or else than `leaseMs`. */
+  /** Whether `find` and `watch` see the actors. Without that, a start and a takeover are several times cheaper. Default true. */
+  readonly announce?: boolean | undefined;
+  /** How long a call may wait for its actor. Default: 15000 more than the node's `maxLeaseMs`. */
   readonly timeoutMs?: number | undefined;
   /** How long a stop lets running calls go on before it closes their connections. Default 10000. */
   readonly graceMs?: number | undefined;

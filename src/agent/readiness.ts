@@ -1,6 +1,5 @@
 // Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
-import { localViewOf } from '../base/local-view.js';
 import type { Cluster } from '../cluster/index.js';
 import { isLiving } from '../cluster/members/state.js';
 import { DisgoverError } from '../index.js';
@@ -29,11 +28,11 @@ export function whyNoList({ cluster, refusals, firstList }: ReadinessDeps): Disg
 }
 
 /**
- * Why the agent fails its readiness probes, if it does, with its `status` in `/v1/health`. An agent with `max_lease` fails
+ * Why the agent fails its readiness probes, if it does, with its `status` in `/v1/health`. A keeper fails
  * them while it does not count for new claims, so that a deploy waits. DNS, reads and writes work meanwhile.
  */
 export function probeFailure({ cluster: { node }, store, whyNotReady }: ProbeDeps): ProbeFailure | undefined {
-  const reasons = localViewOf(node).maxLeaseMs === undefined ? [] : node.readiness().reasons;
+  const reasons = node.readiness().reasons;
   const errorOf = (name: string) => {
     const message = reasons.find((reason) => reason.name === name)?.message;
     return message && new DisgoverError('NOT_READY', message.replace(/maxLeaseMs: (\d+)/, 'max_lease: $1ms'));
@@ -42,7 +41,6 @@ export function probeFailure({ cluster: { node }, store, whyNotReady }: ProbeDep
     waiting: whyNotReady(),
     'read-only': store.error,
     young: errorOf('young'),
-    'below-quorum': errorOf('belowQuorum'),
   };
   for (const [status, error] of Object.entries(errors)) if (error) return { status, error };
   return undefined;

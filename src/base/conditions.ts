@@ -1,4 +1,4 @@
-// Trouble that begins and ends, such as a missing quorum. docs/node/monitoring.md explains each name.
+// Trouble that begins and ends, such as a missing keeper. docs/node/monitoring.md explains each name.
 
 import type { DisgoverError } from './errors.js';
 
@@ -10,15 +10,13 @@ export type ConditionName =
   | 'outOfDescriptors'
   | 'peerUnresponsive'
   | 'versionMismatch'
-  | 'belowQuorum'
-  | 'quorumTooSmall'
+  | 'keeperMissing'
+  | 'keeperConflict'
   | 'young'
-  | 'unproved'
   | 'pledgesFull'
   | 'paused'
   | 'claimLost'
   | 'claimUndecided'
-  | 'takeover'
   | 'storeFull'
   | 'sessionsFull'
   | 'registrationRefused'

@@ -30,7 +30,7 @@ export const times = Object.freeze({
    * How long a holder remembers that a host is unresponsive. Must not exceed the time that a claim waits before it
    * treats the host as dead.
    */
-  silentHostMs: limits.claimDeadMs,
+  silentHostMs: limits.claimLeaseMs,
   /**
    * Replaces `silentHostMs` for a find that wants a fresh result. Must not exceed the lowest `deadAfterMs` that a
    * claim accepts.

@@ -107,7 +107,7 @@ export function define(command: Command, context: Context): void {
 }
 
 function leaseOf(leaseMs: number | undefined, maxLeaseMs: number | undefined): number {
-  if (leaseMs === undefined) return maxLeaseMs ?? limits.claimDeadMs;
+  if (leaseMs === undefined) return maxLeaseMs ?? limits.claimLeaseMs;
   if (maxLeaseMs === undefined || leaseMs <= maxLeaseMs) return leaseMs;
   throw new DisgoverError(
     'BAD_OPTION',

@@ -39,7 +39,7 @@ export function claimAt(
   { output }: Context,
 ): Promise<ClaimResult> {
   // A single attempt gets extra time, to wait for a silent owner.
-  const deadline = timeout !== undefined && { timeoutMs: timeoutMs + (terms.wait ? 0 : limits.claimDeadMs) };
+  const deadline = timeout !== undefined && { timeoutMs: timeoutMs + (terms.wait ? 0 : limits.claimLeaseMs) };
   const notice = setTimeout(() => terms.wait && output.notice('waiting until the name is free'), NOTICE_MS);
   return node.claim(given, { ...terms, ...deadline }).finally(() => clearTimeout(notice));
 }

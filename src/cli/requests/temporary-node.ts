@@ -28,12 +28,7 @@ export interface Call {
 }
 
 /** The warnings about the command's own input. */
-const SHOWN_WARNINGS: readonly FaultCode[] = [
-  'QUORUM_MISMATCH',
-  'QUORUM_TOO_SMALL',
-  'TLS_EXPIRING',
-  'TLS_EXPIRED',
-];
+const SHOWN_WARNINGS: readonly FaultCode[] = ['KEEPER_CONFLICT', 'TLS_EXPIRING', 'TLS_EXPIRED'];
 
 const READ_ONLY =
   'this cluster has a control plane, and lets a command with --seed only read: register at an agent, or claim in another --group';

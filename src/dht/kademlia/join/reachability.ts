@@ -61,7 +61,7 @@ export class Reachability {
     return this.isUndiallable ? UNDIALLABLE_HINT : undefined;
   }
 
-  /** Why a quorum cannot rely on this node. */
+  /** Why hosts cannot rely on this node as a keeper. */
   get whyUnchecked(): string | undefined {
     return this.isUndiallable || (this.awaitsCheck && this.#deps.routing.size > 0)
       ? 'no peer can connect to this node so far: check the firewall and its advertised address'

@@ -1,4 +1,4 @@
-// The books that hosts keep at this node: which name is pledged to which process, and until when. See `rules.ts`.
+// The books that hosts keep at this keeper: which name is pledged to which process, and until when. See `../rules.ts`.
 //
 // Invariant: a name is in at most one book, and passes to another host only if its host has removed it, or if the book has
 // expired. So a full ledger refuses, and never evicts. An expired book is discarded only when that is needed, or after a
@@ -9,19 +9,17 @@ import { DisgoverError } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import type { Key } from '../../../../base/id/key.js';
 import { limits } from '../../../../base/limits.js';
-import type { Alarms } from '../../../../base/runtime/alarms.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
-import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
-import type { BookChanges, Pledged, Token } from '../../../../base/wire/messages.js';
+import type { BookChanges, BookState, Token } from '../../../../base/wire/messages.js';
 import { NO_EDITION, tokenOf } from '../../../../base/wire/pledge-parts.js';
+import type { Session } from '../../../../net/session/session.js';
 import type { ResolvedOptions } from '../../../options.js';
 import { times } from '../../../times.js';
-import { countsSinceAfter, type Terms, verdictOnName, verdictOnRequest } from './rules.js';
+import { countsSinceAfter, verdictOnName, verdictOnRequest } from '../rules.js';
 
 export interface LedgerDeps {
-  readonly options: Pick<ResolvedOptions, 'runtime' | 'heldBytes' | 'maxLeaseMs'>;
+  readonly options: Pick<ResolvedOptions, 'runtime' | 'heldBytes' | 'maxLeaseMs' | 'id'>;
   readonly reports: Pick<Reporter, 'raise'>;
-  readonly alarms: Pick<Alarms, 'after'>;
 }
 
 /** What the books of one node id take up. */
@@ -39,8 +37,13 @@ interface KeptBook {
   readonly names: Set<Token>;
   number: number;
   expiresAt: number;
+  /** It expires at this earlier time if its link is closed, as after a crash. */
+  leaseEndsAt: number;
   countsSince: number;
   hasMore: boolean;
+  /** The link of the host's last request. `undefined` if this node is the host. */
+  session?: Session | undefined;
+  overdueAt: number;
 }
 
 /** With the default `heldBytes`. A name takes about 130 bytes. */
@@ -48,15 +51,15 @@ const MAX_NAMES = 250_000;
 const MAX_BOOKS = 10_000;
 /** The parts of those limits that one peer may use, so that it leaves room for other owners. */
 const PEER_SHARE = { names: 0.5, books: 0.05 };
-/** A host that never finishes its book keeps a node young for at most this much longer. */
-const MAX_FILLING_MS = 30_000;
+/** A pledge outlasts its lease, so that a cut-off owner's `lost` has aborted well before its successor starts. */
+const PLEDGE_IN_LEASES = 1.25;
 /** While the ledger is full, it looks for expired books at most this often. */
 const SWEEP_MS = 1_000;
 
 export class Ledger {
   readonly #deps: LedgerDeps;
-  readonly #terms: { readonly current: Terms };
   readonly #maxNames: number;
+  readonly #maxLeaseMs: number;
   readonly #listensSince: number;
   // At most MAX_BOOKS. A host's earlier editions stay until they expire, since its lease may rest on them.
   readonly #books = new Set<KeptBook>();
@@ -66,85 +69,56 @@ export class Ledger {
   readonly #byName = new Map<Token, KeptBook>();
   #forgotAt: number;
   #sweptAt: number;
-  /** Neither a later burst of claims nor a peer's larger `maxLeaseMs` takes a node's readiness away. */
-  #hasComeOfAge = false;
-  /** It starts at a random number, so that a restarted node repeats no edition. */
+  /** They start at a random number, so that a restarted keeper repeats no edition. */
+  readonly #firstEdition: number;
   #lastEdition: number;
 
-  /** Must not be called before the node listens. */
-  constructor(deps: LedgerDeps, terms: { readonly current: Terms }) {
+  /** @param listensSince From when no other process can have had the seat. */
+  constructor(deps: LedgerDeps, maxLeaseMs: number, listensSince: number) {
     const { runtime, heldBytes } = deps.options;
     this.#deps = deps;
-    this.#terms = terms;
     this.#maxNames = MAX_NAMES * Math.max(1, heldBytes / limits.heldBytes);
-    this.#listensSince = this.#forgotAt = this.#sweptAt = runtime.now();
-    this.#lastEdition = randomFraction(runtime) * 2 ** 47 + Math.floor(randomFraction(runtime) * 2 ** 15);
-    const detail =
-      'this node counts for new claims once it has listened for maxLeaseMs: stop no other node until then';
-    deps.reports.raise({
-      name: 'young',
-      warning: new DisgoverError('NOT_READY', detail),
-      level: 'info',
-      lasts: () => this.isYoung,
-    });
-    // Comes of age even if nobody asks, before a peer can raise `maxLeaseMs`.
-    deps.alarms.after(terms.current.maxLeaseMs + 1, () => this.isYoung);
+    this.#maxLeaseMs = maxLeaseMs;
+    this.#listensSince = this.#forgotAt = this.#sweptAt = listensSince;
+    this.#lastEdition = Math.floor(randomFraction(runtime) * 2 ** 47 + randomFraction(runtime) * 2 ** 15);
+    this.#firstEdition = this.#lastEdition + 1;
   }
 
   get #now(): number {
     return this.#deps.options.runtime.now();
   }
 
-  get isYoung(): boolean {
-    if (this.#hasComeOfAge) return false;
+  /** Whether a host has still to send some of its names. */
+  get isFilling(): boolean {
     const now = this.#now;
-    const oldAt = this.#listensSince + this.#terms.current.maxLeaseMs;
-    const isFilling = ({ hasMore, expiresAt }: KeptBook) => hasMore && now < expiresAt;
-    if (now < oldAt || (now < oldAt + MAX_FILLING_MS && [...this.#latestByHost.values()].some(isFilling)))
-      return true;
-    this.#hasComeOfAge = true;
-    return false;
+    return [...this.#latestByHost.values()].some(({ hasMore, expiresAt }) => hasMore && now < expiresAt);
   }
 
-  whyYoung(): string | undefined {
-    if (!this.isYoung) return undefined;
-    const { maxLeaseMs } = this.#terms.current;
-    const origin = maxLeaseMs === this.#deps.options.maxLeaseMs ? '' : ' (raised by a peer)';
-    const until =
-      this.#now < this.#listensSince + maxLeaseMs
-        ? `it has listened for maxLeaseMs: ${maxLeaseMs}${origin}`
-        : 'the owners have sent it their names';
-    return `this node is young until ${until}: stop no other node until then`;
+  hasGiven(edition: number): boolean {
+    return this.#firstEdition <= edition && edition <= this.#lastEdition;
   }
 
-  /** Called when a node without `maxLeaseMs` asks for a vote. It must not get a name that is pledged. */
-  refusesUnprovedClaim(key: Key, claimant: EncodedContact | undefined): boolean {
-    // `terms.ts` reports the nodes that listen. A client needs the option only if it claims.
-    if (claimant?.addresses.length === 0) {
-      const detail =
-        'a client-only node claims names without maxLeaseMs, so claims are not proved: give it the option';
-      const warning = new DisgoverError('QUORUM_MISMATCH', detail);
-      this.#deps.reports.raise({
-        name: 'unproved',
-        key: 'client',
-        warning,
-        fields: { peer: claimant.id },
-        isLoud: true,
-      });
-    }
+  /** The link to the other host that has the pledge. A host that has missed its renewal is not worth asking. */
+  hostOf(key: Key): Session | 'silent' | undefined {
     const book = this.#byName.get(tokenOf(key));
-    return book !== undefined && this.#now < book.expiresAt;
+    if (book?.session === undefined || this.#now >= book.expiresAt) return undefined;
+    return book.session.endedBy !== undefined || this.#now > book.overdueAt ? 'silent' : book.session;
   }
 
-  apply(changes: BookChanges, from: ContactId): Pledged {
+  /** Without `session`, this node is the host. */
+  apply(changes: BookChanges, session?: Session): BookState {
     const now = this.#now;
+    const from = session?.peer?.id ?? this.#deps.options.id;
     const usage = this.#usageByPeer.get(from) ?? { peer: from, books: 0, names: 0 };
     if (this.#whyFull(usage) && now >= this.#sweptAt + SWEEP_MS) this.#discardExpiredBy(now);
     const book = this.#bookFor(changes, usage);
     if (book === undefined) return this.#responseOf(usage, undefined, [], 0);
+    book.session = session;
+    book.overdueAt = now + changes.leaseMs / 2;
     book.number = changes.number;
     book.hasMore = changes.hasMore;
-    book.expiresAt = Math.max(book.expiresAt, now + changes.leaseMs);
+    book.expiresAt = Math.max(book.expiresAt, now + PLEDGE_IN_LEASES * changes.leaseMs);
+    book.leaseEndsAt = Math.max(book.leaseEndsAt, now + changes.leaseMs);
     for (const name of changes.ends ? book.names : changes.removed) this.#remove(name, book.host);
     const refused: number[] = [];
     let freeAt = Number.POSITIVE_INFINITY;
@@ -163,13 +137,13 @@ export class Ledger {
 
   /** Frees the memory of books that have expired too long ago for that to matter to any lease, even a paused host's. */
   dropExpired(): void {
-    this.#discardExpiredBy(this.#now - Math.max(this.#terms.current.maxLeaseMs, times.longestPauseMs));
+    this.#discardExpiredBy(this.#now - Math.max(this.#deps.options.maxLeaseMs, times.longestPauseMs));
   }
 
   /** `undefined` if the request is to be ignored. */
   #bookFor(changes: BookChanges, usage: Usage): KeptBook | undefined {
     const host = `${usage.peer} ${changes.book}`;
-    if (changes.leaseMs > this.#terms.current.maxLeaseMs) return undefined;
+    if (changes.leaseMs > this.#maxLeaseMs) return undefined;
     const latest = this.#latestByHost.get(host);
     const verdict = verdictOnRequest(latest, changes);
     // A host that closes cannot wait to learn the latest edition.
@@ -182,8 +156,10 @@ export class Ledger {
       names: new Set(),
       number: 0,
       expiresAt: latest?.expiresAt ?? this.#now,
+      leaseEndsAt: latest?.leaseEndsAt ?? this.#now,
       countsSince: this.#listensSince,
       hasMore: false,
+      overdueAt: 0,
     };
     usage.books++;
     this.#usageByPeer.set(usage.peer, usage);
@@ -194,6 +170,8 @@ export class Ledger {
 
   #pledge(name: Token, book: KeptBook, now: number): boolean {
     const other = this.#byName.get(name);
+    // The link of a crashed host closes, and such a host needs no time to stop.
+    if (other?.session?.endedBy?.code === 'LINK_LOST') other.expiresAt = other.leaseEndsAt;
     const verdict = verdictOnName(other, book.host, now);
     if (verdict === 'refuse') return false;
     if (verdict === 'discard') this.#discard(other as KeptBook);
@@ -239,9 +217,9 @@ export class Ledger {
 
   #whyFull(usage: Usage): string | undefined {
     if (!this.#hasRoomForBook(usage))
-      return `this node keeps ${this.#books.size} leases, ${usage.books} of them for this peer, and refuses further ones: use fewer different values of leaseMs`;
+      return `this keeper keeps ${this.#books.size} leases, ${usage.books} of them for this peer, and refuses further ones: use fewer different values of leaseMs`;
     if (!this.#hasRoomForName(usage))
-      return `this node has pledged ${this.#byName.size} names, ${usage.names} of them to this peer, and refuses further ones: raise heldBytes`;
+      return `this keeper has pledged ${this.#byName.size} names, ${usage.names} of them to this peer, and refuses further ones: raise heldBytes`;
     return undefined;
   }
 
@@ -250,13 +228,12 @@ export class Ledger {
     book: KeptBook | undefined,
     refused: readonly number[],
     refusedMs: number,
-  ): Pledged {
+  ): BookState {
     const now = this.#now;
     const whyFull = this.#whyFull(usage);
     if (whyFull !== undefined) this.#reportFull(whyFull, usage);
     return {
       edition: book?.edition ?? NO_EDITION,
-      listenedMs: Math.floor(now - this.#listensSince),
       countedMs: Math.floor(now - (book?.countsSince ?? now)),
       isFull: whyFull !== undefined,
       refusedMs,

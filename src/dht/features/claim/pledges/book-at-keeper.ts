@@ -1,62 +1,62 @@
-// One node that keeps a host's book, as the host sees it: which names it lacks, and its last receipt.
+// A host's book at one keeper, as the host sees it: which names the keeper lacks, and its last receipt.
 //
-// Invariant: every name of the book that the keeper does not lack was pledged when the node wrote `receipt`. One request is
+// Invariant: every name of the book that the keeper does not lack was pledged when the keeper wrote `receipt`. One request is
 // under way at a time, and a change stays queued until a response confirms it. After a failure, the next request has a higher
-// number, so the node ignores the lost one if it still arrives.
+// number, so the keeper ignores the lost one if it still arrives.
 
 import { mark } from '../../../../base/mark.js';
-import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { BookChanges, Pledged, Token } from '../../../../base/wire/messages.js';
 import { NO_EDITION, TOKENS_AT_ONCE } from '../../../../base/wire/pledge-parts.js';
-import type { Receipt } from './rules.js';
+import type { Post, Receipt } from '../rules.js';
+import type { Seat } from '../seats/seats.js';
 
 export type Changes = Pick<BookChanges, 'book' | 'edition' | 'hasMore' | 'ends' | 'added' | 'removed'>;
 
-export interface KeeperDeps {
+export interface BookAtKeeperDeps {
   now(): number;
-  /** Each node knows the book by another token, so that none can change it elsewhere in the host's name. */
-  tokenAt(node: EncodedContact): Token;
+  /** Each keeper knows the book by another token, so that none can change it elsewhere in the host's name. */
+  tokenAt(seat: Seat): Token;
   names(): Iterable<Token>;
   isOwned(name: Token): boolean;
-  /** Resolves to `undefined` if the node keeps no books. */
-  request(node: EncodedContact, changes: Changes): Promise<Pledged | undefined>;
-  onReceipt(): void;
+  /** Never rejects. `corrected`: the keeper has stated another list, and the request is worth repeating. */
+  request(seat: Seat, changes: Changes): Promise<Pledged | 'corrected' | 'failed'>;
+  /** Called after each request. */
+  onOutcome(): void;
 }
 
-/** Each new edition starts the book over. A node that keeps doing that must wait for the next renewal. */
+/** Each new edition starts the book over. A keeper that keeps doing that must wait for the next renewal. */
 const MAX_EDITIONS = 3;
 
-export class Keeper {
-  node: EncodedContact;
+export class BookAtKeeper {
+  readonly seat: Seat;
   receipt: Receipt | undefined;
-  /** The last response, unless the node keeps no books. */
   response: Pledged | undefined;
   /** The last request got no receipt. Only `renew` then tries again. */
   hasFailed = false;
-  readonly #deps: KeeperDeps;
+  readonly #deps: BookAtKeeperDeps;
   readonly #token: Token;
   #edition = NO_EDITION;
   // These two have at most the names of the book.
   #toAdd: Set<Token>;
   /** With the earliest time at which each refusal may end. */
   readonly #refused = new Map<Token, number>();
-  // Has at most the names that the node has in the book, and those of the last request.
+  // Has at most the names that the keeper has in the book, and those of the last request.
   readonly #toRemove = new Set<Token>();
-  /** The names of the requests since the last receipt, which the node may have added. */
+  /** The names of the requests since the last receipt, which the keeper may have added. */
   readonly #unconfirmed = new Set<Token>();
   #unbrokenSince: number | undefined;
   #isRenewalDue = false;
   #isSending = false;
   #isStopped = false;
 
-  constructor(node: EncodedContact, deps: KeeperDeps) {
-    this.node = node;
+  constructor(seat: Seat, deps: BookAtKeeperDeps) {
+    this.seat = seat;
     this.#deps = deps;
-    this.#token = deps.tokenAt(node);
+    this.#token = deps.tokenAt(seat);
     this.#toAdd = new Set(deps.names());
   }
 
-  /** Whether the node may still pledge a name that the host has given up. */
+  /** Whether the keeper may still pledge a name that the host has given up. */
   get hasRemovals(): boolean {
     return this.#toRemove.size > 0;
   }
@@ -69,7 +69,7 @@ export class Keeper {
     return this.#refused.has(name);
   }
 
-  /** From when the node can pledge a wanted name. Infinite until it has responded to the request for it. */
+  /** From when the keeper can pledge a wanted name. Infinite until it has responded to the request for it. */
   freeAt(name: Token): number {
     return this.#refused.get(name) ?? (this.#toAdd.has(name) ? Infinity : -Infinity);
   }
@@ -94,21 +94,16 @@ export class Keeper {
     if (!this.hasFailed) this.#wake();
   }
 
-  /** Also asks again for the names that the node has refused. */
+  /** Also asks again for the names that the keeper has refused. */
   renew(): void {
     for (const name of this.#refused.keys()) this.#toAdd.add(name);
     this.#isRenewalDue = true;
     this.#wake();
   }
 
-  /** The book at the node is left to expire. */
-  stop(): void {
-    this.#isStopped = true;
-  }
-
   /** Frees all names at once. The host must no longer own any. */
   end(): void {
-    this.stop();
+    this.#isStopped = true;
     const changes = {
       book: this.#token,
       edition: this.#edition,
@@ -117,12 +112,17 @@ export class Keeper {
       added: [],
       removed: [],
     };
+    // A retry that is under way may have reached the keeper.
     mark(
-      'a closing host ends its book at a node whose retry is under way',
+      'a closing host ends its book at a keeper whose retry is under way',
       () => this.hasFailed && this.#isSending,
     );
-    // A retry that is under way may have reached the node.
-    if (!this.hasFailed || this.#isSending) this.#deps.request(this.node, changes).catch(() => {});
+    if (!this.hasFailed || this.#isSending) void this.#deps.request(this.seat, changes);
+  }
+
+  /** For a seat that is no longer on any list. Its pledges expire. */
+  stop(): void {
+    this.#isStopped = true;
   }
 
   #wake(): void {
@@ -138,11 +138,16 @@ export class Keeper {
       this.#isRenewalDue = false;
       const changes = this.#nextChanges();
       const sentAt = this.#deps.now();
-      const response = await this.#deps.request(this.node, changes).catch(() => 'failed' as const);
-      this.hasFailed = response === 'failed' || !this.#record(changes, response, sentAt);
+      const { post } = this.seat;
+      const response = await this.#deps.request(this.seat, changes);
+      if (response === 'corrected' && ++editions <= MAX_EDITIONS) {
+        this.#isRenewalDue = true;
+        continue;
+      }
+      this.hasFailed = typeof response === 'string' || !this.#record(changes, response, sentAt, post);
       if (this.#edition !== changes.edition && ++editions > MAX_EDITIONS) this.hasFailed = true;
-      if (!this.hasFailed) this.#deps.onReceipt();
-      else if (!this.#isRenewalDue) break;
+      this.#deps.onOutcome();
+      if (this.hasFailed && !this.#isRenewalDue) break;
     }
     this.#isSending = false;
   }
@@ -162,23 +167,16 @@ export class Keeper {
   }
 
   /** Returns whether the response is a receipt. */
-  #record({ added, removed }: Changes, response: Pledged | undefined, sentAt: number): boolean {
+  #record({ added, removed }: Changes, response: Pledged, sentAt: number, { seat, list }: Post): boolean {
     this.response = response;
-    if (response?.edition === NO_EDITION) return false;
-    // So that a group keeps running during an upgrade, a node without books counts as pledging everything.
-    const {
-      edition = NO_EDITION,
-      listenedMs = Infinity,
-      countedMs = Infinity,
-      refused = [],
-      refusedMs = 0,
-    } = response ?? {};
+    if (response.edition === NO_EDITION) return false;
+    const { edition, matureMs, countedMs, refused, refusedMs } = response;
     const receivedAt = this.#deps.now();
     if (edition !== this.#edition || added.some(this.#deps.isOwned)) this.#unbrokenSince = receivedAt;
     this.#unbrokenSince ??= receivedAt;
-    if (response === undefined || edition !== this.#edition) {
+    if (edition !== this.#edition) {
       this.#edition = edition;
-      this.#toAdd = new Set(response && this.#deps.names());
+      this.#toAdd = new Set(this.#deps.names());
       this.#refused.clear();
     }
     for (const name of removed) this.#toRemove.delete(name);
@@ -187,7 +185,15 @@ export class Keeper {
       this.#refused.delete(name);
       if (this.#toAdd.delete(name) && refused.includes(i)) this.#refused.set(name, receivedAt + refusedMs);
     }
-    this.receipt = { sentAt, receivedAt, listenedMs, countedMs, unbrokenSince: this.#unbrokenSince };
+    this.receipt = {
+      seat,
+      list,
+      sentAt,
+      receivedAt,
+      matureMs,
+      countedMs,
+      unbrokenSince: this.#unbrokenSince,
+    };
     return true;
   }
 }

@@ -1,0 +1,132 @@
+// Looks for other nodes that may give out the same names: keepers with another list or in this seat, and nodes of 0.9.0,
+// which decide owners without keepers.
+//
+// This is no part of the proof. It notices broken conditions as far as the nodes can reach each other, because ordinary slips
+// of an operator would otherwise give two owners in silence. A keeper that *gives way* stays young while the cause responds.
+// It still renews leases, so no running owner suffers.
+
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import { limits } from '../../../../base/limits.js';
+import { LatestMap } from '../../../../base/runtime/latest-map.js';
+import { placeTextOf } from '../../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import type { Seating } from '../../../../base/wire/messages.js';
+import type { RpcClient } from '../../../../net/rpc/client.js';
+import type { Session } from '../../../../net/session/session.js';
+import type { ResolvedOptions } from '../../../options.js';
+import { majorityOf, NEVER } from '../rules.js';
+import { isSameList, textOfSeat } from '../seats/seat-names.js';
+import { LOOK_MS } from './youth.js';
+
+export interface RivalsDeps {
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
+  readonly client: Pick<RpcClient, 'askSeating' | 'askSeatingOver'>;
+}
+
+export interface Conflict {
+  readonly why: string;
+  readonly givesWay: boolean;
+  /** A keeper that gives way to another list stays ready, since only the rest of the deploy can end that. */
+  readonly stopsDeploy: boolean;
+}
+
+interface OwnKeeper {
+  readonly seating: Seating;
+  readonly isYoung: boolean;
+  expectLease(leaseMs: number): void;
+  onConflict(conflict: Conflict): void;
+}
+
+/** A keeper counts as responding for this long after its last response. */
+const HEARD_MS = 2 * LOOK_MS;
+
+export class Rivals {
+  readonly #deps: RivalsDeps;
+  readonly #keeper: OwnKeeper;
+  /** The keepers and the nodes of 0.9.0 that have connected, each with its last session. */
+  readonly #peers = new LatestMap<ContactId, Session>(limits.sessions);
+  // Has at most the ids of `#peers`.
+  readonly #beingAsked = new Set<ContactId>();
+  readonly #heard = new LatestMap<string, { readonly matureMs: number; readonly at: number }>(
+    limits.sessions,
+  );
+
+  constructor(deps: RivalsDeps, keeper: OwnKeeper) {
+    this.#deps = deps;
+    this.#keeper = keeper;
+  }
+
+  /** `hasClaims`: the peer has announced a claimed contact. */
+  onPeer(session: Session, hasClaims = false): void {
+    const peer = session.peer as EncodedContact;
+    const mayDecide = session.knowsKeepers ? session.isKeeper : hasClaims || peer.addresses.length > 0;
+    if (!mayDecide || session.isGuest || this.#peers.get(peer.id) === session) return;
+    this.#peers.set(peer.id, session);
+    if (session.isKeeper || this.#keeper.isYoung) void this.#ask(session);
+  }
+
+  askPeers(): void {
+    for (const [, session] of [...this.#peers])
+      if (session.isKeeper || this.#keeper.isYoung) void this.#ask(session);
+  }
+
+  async #ask(known: Session): Promise<void> {
+    const { client } = this.#deps;
+    const peer = known.peer as EncodedContact;
+    if (this.#beingAsked.has(peer.id)) return;
+    this.#beingAsked.add(peer.id);
+    try {
+      // A session that has just opened may not send within the same turn.
+      await undefined;
+      const [{ seating }, session] = await (known.endedBy
+        ? client.askSeating(peer)
+        : client.askSeatingOver(known));
+      if (seating !== undefined) this.onSeating(seating);
+      else if (session.knowsKeepers) this.#peers.delete(peer.id);
+      else this.#onOldNode(peer);
+    } catch {
+      if (known.endedBy && this.#peers.get(peer.id) === known) this.#peers.delete(peer.id);
+    }
+    this.#beingAsked.delete(peer.id);
+  }
+
+  /** Such a node cannot win a name once most nodes are new. So a keeper that is of age has nothing to fear. */
+  #onOldNode(peer: EncodedContact): void {
+    if (!this.#keeper.isYoung) return;
+    const why = `a node of disgover 0.9.0 (${placeTextOf(peer) || peer.id}) may own names: stop all that claim, and upgrade the listening nodes, as the changelog says`;
+    this.#keeper.onConflict({ why, givesWay: true, stopsDeploy: true });
+  }
+
+  onSeating(other: Seating): void {
+    const own = this.#keeper.seating;
+    this.#heard.set(keyOf(other), { matureMs: other.matureMs, at: this.#deps.options.runtime.now() });
+    if (own.list.includes(other.seat)) this.#keeper.expectLease(other.maxLeaseMs);
+    const hasSameList = isSameList(other.list, own.list);
+    if (hasSameList && other.seat !== own.seat) return;
+    const [ours, theirs] = hasSameList
+      ? [own.matureMs, other.matureMs]
+      : [this.#ageOf(own.list), this.#ageOf(other.list)];
+    // If both have a majority, the younger gives way, and so does each of two that are of age.
+    const givesWay = ours > NEVER && theirs + HEARD_MS >= Math.min(ours, 0);
+    const why = hasSameList
+      ? `another process has the seat ${textOfSeat(own.seat)} too: give each seat to one process`
+      : `the keeper ${textOfSeat(other.seat)} has the list ${other.list.map(textOfSeat).join(', ')}: give all keepers the same list`;
+    this.#keeper.onConflict({ why, givesWay, stopsDeploy: false });
+  }
+
+  /** For how long a majority with this list has counted for new claims. NEVER if no majority responds. */
+  #ageOf(list: readonly string[]): number {
+    const own = this.#keeper.seating;
+    const heardSince = this.#deps.options.runtime.now() - HEARD_MS;
+    const ages = list.map((seat) => {
+      const key = keyOf({ seat, list });
+      const heard = this.#heard.get(key);
+      return key === keyOf(own) ? own.matureMs : heard && heard.at > heardSince ? heard.matureMs : NEVER;
+    });
+    return ages.sort((a, b) => (a > b ? -1 : 1))[majorityOf(list) - 1] as number;
+  }
+}
+
+function keyOf({ seat, list }: Pick<Seating, 'seat' | 'list'>): string {
+  return [seat, ...list].join('\n');
+}

@@ -1,0 +1,42 @@
+// Describes the seats to the operator.
+
+import { DisgoverError } from '../../../../base/errors.js';
+import { type KeeperStatus, noKeepersError } from '../../../../base/keepers.js';
+import { textOfSeat } from './seat-names.js';
+import type { Finding, Seat, Seats } from './seats.js';
+
+const WHY_MISSING: Readonly<Record<Exclude<Finding, 'keeper'>, string>> = {
+  unasked: 'has not responded yet',
+  silent: 'does not respond',
+  alias: 'leads to the keeper of another seat',
+  stranger: 'is no keeper: give it the same option keepers',
+  old: 'runs disgover 0.9.0, which has no keepers: upgrade it as the changelog says',
+};
+
+export function statusOf(seat: Seat, now: number): KeeperStatus {
+  const status = { address: textOfSeat(seat.name), isOwn: seat.isOwn };
+  if (seat.finding !== 'keeper') return { ...status, state: 'missing', why: WHY_MISSING[seat.finding] };
+  if (seat.isInConflict) return { ...status, state: 'conflict', why: 'gives out no new names: see its log' };
+  if (now < seat.matureAt) return { ...status, state: 'young', why: 'has not run for maxLeaseMs yet' };
+  return { ...status, state: 'ready' };
+}
+
+/** Why the keepers cannot grant a claim, if that is due to their number or age. */
+export function whyTooFew({ current }: Seats, now: number): string {
+  const others = current.map((seat) => statusOf(seat, now)).filter(({ state }) => state !== 'ready');
+  const causes = others.map(({ address, why }) => `${address} ${why}`);
+  return `too few keepers count: ${causes.join('; ') || 'their lists differ'}`;
+}
+
+/** Set if no claim with this lease can win until the operator has changed something. */
+export function errorOfSetup(seats: Seats, leaseMs: number): DisgoverError | undefined {
+  if (seats.areAllStrangers) {
+    const isOld = seats.current.some(({ finding }) => finding === 'old');
+    const addresses = seats.current.map(({ name }) => textOfSeat(name)).join(', ');
+    return noKeepersError(`none runs at ${addresses}${isOld ? ' (disgover 0.9.0 has none)' : ''}`);
+  }
+  const { maxLeaseMs } = seats;
+  if (leaseMs <= maxLeaseMs) return undefined;
+  const detail = `the keepers refuse a lease of ${leaseMs} ms: first raise their maxLeaseMs of ${maxLeaseMs}, or lower the lease`;
+  return new DisgoverError('BAD_OPTION', detail);
+}

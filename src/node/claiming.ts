@@ -1,0 +1,7 @@
+// The parts of a node that claims. A page loads them only when it needs them (`claiming.browser.ts`).
+
+import { Claiming } from '../dht/features/claim/claiming.js';
+
+export function loadClaiming(): typeof Claiming | Promise<typeof Claiming> {
+  return Claiming;
+}
