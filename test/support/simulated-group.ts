@@ -17,6 +17,10 @@ const AT_ONCE = { withdraw: false, timeoutMs: 0 };
 
 export const addressOf = (host: string) => `memory://${host}:${PORT}`;
 
+/** The hosts of `startKeepers`, and the option with which other nodes use them. */
+export const KEEPER_HOSTS = ['keeper-0', 'keeper-1', 'keeper-2'];
+export const WITH_KEEPERS = { keepers: KEEPER_HOSTS.map(addressOf) };
+
 /** The name of a host, or its node. */
 export type Host = string | Disgover;
 /** Ends a fault. */
@@ -156,6 +160,15 @@ export class SimulatedGroup {
   async startMany(count: number, options?: StartOptions): Promise<void> {
     for (let i = 0; i < count; i++)
       await this.start(`node-${i}`, i === 0 ? [] : [`node-${this.runtime.integer(i)}`], options);
+  }
+
+  /** Starts keepers at these hosts, and resolves when they count for new claims. */
+  async startKeepers(hosts: readonly string[] = KEEPER_HOSTS, options?: StartOptions): Promise<Disgover[]> {
+    const keepers = hosts.map(addressOf);
+    const nodes = await Promise.all(hosts.map((host) => this.start(host, [], { keepers, ...options })));
+    const isYoung = (node: Disgover) => node.readiness().reasons.some(({ name }) => name === 'young');
+    while (nodes.some(isYoung)) await this.runtime.sleep(250);
+    return nodes;
   }
 
   /**
