@@ -4,15 +4,23 @@ import { expect } from 'chai';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import { keyOfId } from '../../src/base/id/key.js';
 import { limits } from '../../src/base/limits.js';
-import { Alarms } from '../../src/base/runtime/alarms.js';
 import { CLOCK_RATIO } from '../../src/base/runtime/elapsed-clock.js';
+import type { Pledged } from '../../src/base/wire/messages.js';
 import { NO_EDITION, tokenOf } from '../../src/base/wire/pledge-parts.js';
-import { Ledger } from '../../src/dht/features/claim/pledges/ledger.js';
-import { leaseEndOf, leaseStartOf, NEVER, type Receipt } from '../../src/dht/features/claim/pledges/rules.js';
+import { Keeper } from '../../src/dht/features/claim/keeper/keeper.js';
+import {
+  areEnough,
+  leaseEndOf,
+  leaseStartOf,
+  NEVER,
+  type Receipt,
+} from '../../src/dht/features/claim/rules.js';
+import { digestOf } from '../../src/dht/features/claim/seats/seat-names.js';
 import { idOf } from '../../src/index.js';
+import type { Session } from '../../src/net/session/session.js';
 import { VirtualRuntime } from '../../src/testing/index.js';
 import { countsFor, RULE } from './rule.js';
-import { after, expiryOfPledge, HOST_NAMES, type Seat, SeatModel, type Step, ticksBetween } from './seat.js';
+import { after, HOST_NAMES, type Seat, SeatModel, type Step, ticksBetween } from './seat.js';
 
 const MAX_LEASE = 3;
 
@@ -25,15 +33,16 @@ describe('leaseStartOf', () => {
         ticksBetween(0, listenedMs).map((countedMs) => ({
           sentAt,
           receivedAt,
-          listenedMs,
+          seat: 'a',
+          list: ['a'],
+          matureMs: listenedMs - MAX_LEASE,
           countedMs,
           unbrokenSince: countedMs % 2 ? NEVER : receivedAt,
         })),
       ),
     ),
   );
-  const counts = (receipt: Receipt, instant: number, end: number) =>
-    countsFor(RULE, receipt, instant, MAX_LEASE, end);
+  const counts = (receipt: Receipt, instant: number, end: number) => countsFor(RULE, receipt, instant, end);
 
   it('gains nothing from a delay of the request or the response', () => {
     const gains = (receipt: Receipt, instant: number, end: number) =>
@@ -46,21 +55,17 @@ describe('leaseStartOf', () => {
     ).to.equal(undefined);
   });
 
-  it('returns the latest instant for which a quorum of the receipts counts, each by itself', () => {
+  it('returns the latest instant for which enough receipts count, each by itself', () => {
     const random = new VirtualRuntime({ seed: 1 });
+    const anyOf = <Item>(items: readonly Item[]) => items[random.integer(items.length)] as Item;
     for (let i = 0; i < 5_000; i++) {
-      const some = Array.from(
-        { length: random.integer(8) },
-        () => receipts[random.integer(receipts.length)] as Receipt,
-      );
-      const end = ends[random.integer(ends.length)] as number;
-      const quorum = 1 + random.integer(3);
-      const instants = times.filter(
-        (instant) => some.filter((receipt) => counts(receipt, instant, end)).length >= quorum,
-      );
-      expect(leaseStartOf(some, { quorum, maxLeaseMs: MAX_LEASE }, end, 1)).to.equal(
-        instants.at(-1) ?? NEVER,
-      );
+      const some = [...'abcde'].flatMap((seat) => {
+        const list = [...anyOf(['a', 'abc', 'abcde', ''])];
+        return list.includes(seat) ? { ...anyOf(receipts), seat, list } : [];
+      });
+      const end = anyOf(ends);
+      const instants = times.filter((instant) => areEnough(some.filter((one) => counts(one, instant, end))));
+      expect(leaseStartOf(some, end, 1)).to.equal(instants.at(-1) ?? NEVER);
     }
   });
 
@@ -68,8 +73,17 @@ describe('leaseStartOf', () => {
     const hostMs = (1_000 * 0.95) / 1.05;
     const startAfter = (receivedAt: number) =>
       leaseStartOf(
-        [{ sentAt: 0, receivedAt, listenedMs: Infinity, countedMs: 1_000, unbrokenSince: 0 }],
-        { quorum: 1, maxLeaseMs: 1_000 },
+        [
+          {
+            seat: 'a',
+            list: ['a'],
+            sentAt: 0,
+            receivedAt,
+            matureMs: Infinity,
+            countedMs: 1_000,
+            unbrokenSince: 0,
+          },
+        ],
         NEVER,
       );
     expect(leaseEndOf(0, 1_000)).to.be.below(hostMs);
@@ -77,18 +91,24 @@ describe('leaseStartOf', () => {
   });
 });
 
-describe('Ledger', () => {
+describe('Keeper', () => {
   const leases = [MAX_LEASE, 2] as const;
   const key = keyOfId(idOf('job') as ContactId);
 
-  /** A new ledger. `apply` sends it a request of the model, and compares its response with the model's next state. */
-  function startLedger(runtime: VirtualRuntime) {
-    const deps = {
-      options: { runtime, heldBytes: limits.heldBytes, maxLeaseMs: MAX_LEASE },
-      reports: { raise: () => false },
-      alarms: new Alarms(runtime),
+  /** A new keeper. `apply` sends it a request of the model, and compares its response with the model's next state. */
+  function startKeeper(runtime: VirtualRuntime) {
+    const options = {
+      runtime,
+      id: idOf('keeper') as ContactId,
+      heldBytes: limits.heldBytes,
+      maxLeaseMs: MAX_LEASE,
     };
-    const ledger = new Ledger(deps, { current: { quorum: 2, maxLeaseMs: MAX_LEASE } });
+    const post = { seat: 'a', list: ['a'] };
+    const keeper = new Keeper({ options, reports: { raise: () => false }, client: undefined as never }, post);
+    // The links have closed, so a pledge lasts only for its lease, as in the model.
+    const sessions = HOST_NAMES.map(
+      (name) => ({ peer: { id: idOf(name) }, endedBy: { code: 'LINK_LOST' } }) as Session,
+    );
     const editions: [number, number] = [NO_EDITION, NO_EDITION];
     let lastNumber = 0;
     function apply(
@@ -108,19 +128,17 @@ describe('Ledger', () => {
         added: action === 'add' ? [tokenOf(key)] : [],
         removed: action === 'remove' ? [tokenOf(key)] : [],
       };
-      const { edition, refused, countedMs, listenedMs } = ledger.apply(
-        changes,
-        idOf(HOST_NAMES[host]) as ContactId,
-      );
+      const { edition, refused, countedMs, matureMs } = keeper.answer(digestOf(post), changes, sessions[host])
+        .pledged as Pledged;
       expect(edition === NO_EDITION).to.equal(isOvertaken);
       if (isOvertaken) return;
       expect(edition === editions[host]).to.equal(knowsEdition && book !== undefined);
       expect(refused.length > 0).to.equal(action === 'add' && next.pledge?.host !== host);
       expect(-Math.min(countedMs, leases[host] - 1)).to.equal(next.sides[host].book?.countsSince);
-      expect(-Math.min(listenedMs, 2 * MAX_LEASE - 1)).to.equal(next.listensSince);
+      expect(-Math.min(matureMs + MAX_LEASE, 2 * MAX_LEASE - 1)).to.equal(next.listensSince);
       editions[host] = edition;
     }
-    return { ledger, apply };
+    return apply;
   }
 
   it("responds like the model's node to random requests", async () => {
@@ -132,7 +150,7 @@ describe('Ledger', () => {
       ({ request, unlessOwner }) => request !== undefined || unlessOwner !== undefined,
     );
     for (let run = 0; run < 100; run++) {
-      const { ledger, apply } = startLedger(runtime);
+      const apply = startKeeper(runtime);
       let seat = after(model.first, replace);
       for (let i = 0; i < 50; i++) {
         const step = runtime.integer(3) === 0 ? tick : (steps[runtime.integer(steps.length)] as Step);
@@ -140,9 +158,6 @@ describe('Ledger', () => {
         if (step === tick) await runtime.advance(1);
         if (step.request) apply(step.request, seat, next);
         seat = next;
-        expect(ledger.refusesUnprovedClaim(key, undefined)).to.equal(
-          seat.pledge !== undefined && expiryOfPledge(seat) > 0,
-        );
       }
     }
   });

@@ -1,6 +1,6 @@
 // Which node may run with which list, and which of them a host may count together.
 
-import { majorityOf } from '../../src/dht/features/claim/pledges/rules.js';
+import { majorityOf } from '../../src/dht/features/claim/rules.js';
 import type { Rule, Size } from './rule.js';
 import { NOBODY } from './seat.js';
 

@@ -1,21 +1,23 @@
 // The rule that the search checks, and the ways to switch off one of its parts.
 
-import * as product from '../../src/dht/features/claim/pledges/rules.js';
+import * as product from '../../src/dht/features/claim/rules.js';
 import {
   leaseStartOf,
   majorityOf,
   NEVER,
+  type Post,
   type Receipt,
   verdictOnRequest,
-} from '../../src/dht/features/claim/pledges/rules.js';
+} from '../../src/dht/features/claim/rules.js';
 
-/** The product's pure functions, four facts of `ledger.ts` and `keeper.ts` that `seat.ts` restates, and the operator's duty. */
+/** The product's pure functions, five facts of the keeper and its hosts that `seat.ts` restates, and the operator's duty. */
 export const RULE = {
   ...product,
   needsName: true,
   noticesNewEdition: true,
   keepsEarlierEdition: true,
   forgetsByStarting: true,
+  youthFor: (maxLease: number) => maxLease,
   hasOneMajority: true,
 };
 
@@ -30,22 +32,26 @@ export interface Size {
   readonly leases: readonly [number, number];
 }
 
-/** Whether the receipt counts towards a lease from the instant: it completes a quorum of two with a flawless receipt. */
+/** Whether the receipt counts towards a lease from the instant: it completes a majority of two with a flawless receipt. */
 export function countsFor(
   rule: Rule,
-  receipt: Receipt,
+  receipt: Omit<Receipt, keyof Post>,
   instant: number,
-  maxLeaseMs: number,
   runsUntil: number,
 ): boolean {
+  const list = ['a', 'b'];
   const flawless = {
     sentAt: instant,
     receivedAt: instant,
-    listenedMs: Infinity,
+    matureMs: Infinity,
     countedMs: Infinity,
     unbrokenSince: NEVER,
   };
-  return rule.leaseStartOf([receipt, flawless], { quorum: 2, maxLeaseMs }, runsUntil, 1) === instant;
+  const receipts = [
+    { ...receipt, seat: 'a', list },
+    { ...flawless, seat: 'b', list },
+  ];
+  return rule.leaseStartOf(receipts, runsUntil, 1) === instant;
 }
 
 export interface Flaw {
@@ -57,12 +63,6 @@ export interface Flaw {
 
 function flaw(about: string, changes: Partial<Rule>, size: Partial<Size> = {}): Flaw {
   return { about, rule: { ...RULE, ...changes }, size: { lists: ['abc'], leases: [2, 1], ...size } };
-}
-
-function waitingFor(maxLeaseMs: number): Partial<Rule> {
-  return {
-    leaseStartOf: (receipts, terms, ...rest) => leaseStartOf(receipts, { ...terms, maxLeaseMs }, ...rest),
-  };
 }
 
 const SHORTEST: Partial<Size> = { leases: [1, 1] };
@@ -121,8 +121,8 @@ export const FLAWS = {
     { forgetsByStarting: false },
     { lists: ['a', 'abc'], leases: [3, 1] },
   ),
-  age: flaw('a young node counts for a new claim', waitingFor(0)),
-  longest: flaw('a node is young only for the shorter lease', waitingFor(1), { leases: [3, 1] }),
+  age: flaw('a young node counts for a new claim', { youthFor: () => 0 }),
+  longest: flaw('a node is young only for the shorter lease', { youthFor: () => 1 }, { leases: [3, 1] }),
   unbroken: flaw(
     'a lease resumes with pledges that were broken',
     {
@@ -135,7 +135,7 @@ export const FLAWS = {
     SHORTEST,
   ),
   late: flaw("a receipt after the lease's end counts as a renewal", {
-    leaseStartOf: (receipts, terms, runsUntil, clockRatio) =>
-      leaseStartOf(receipts, terms, runsUntil === NEVER ? NEVER : Infinity, clockRatio),
+    leaseStartOf: (receipts, runsUntil, clockRatio) =>
+      leaseStartOf(receipts, runsUntil === NEVER ? NEVER : Infinity, clockRatio),
   }),
 } satisfies Record<string, Flaw>;

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { QUORUM_FLAWS, QUORUM_RULE, searchQuorums } from './quorums.js';
 import { FLAWS, RULE, type Size } from './rule.js';
 import { search } from './search.js';
 
@@ -29,19 +28,5 @@ describe('the exhaustive search of pledges', () => {
   for (const { about, rule, size } of Object.values(FLAWS))
     it(`finds two owners if ${about}${tagOf(size)}`, () => {
       expect(search(rule, size).counterexample?.at(-1)).to.match(/A and B both own/);
-    });
-});
-
-describe('the exhaustive search of differing quorums', () => {
-  for (const smaller of [1, 2, 3, 4])
-    for (const larger of [smaller + 1, 20])
-      it(`finds a common node while the quorums are ${smaller} and ${larger}${smaller < 4 ? '' : ' @slow'}`, () => {
-        const steps = searchQuorums(QUORUM_RULE, { smaller, larger });
-        expect(steps, steps?.join('\n')).to.equal(undefined);
-      });
-
-  for (const { about, rule } of Object.values(QUORUM_FLAWS))
-    it(`finds two owners if ${about}`, () => {
-      expect(searchQuorums(rule, { smaller: 2, larger: 3 })?.at(-1)).to.match(/A and B both own/);
     });
 });

@@ -1,7 +1,7 @@
 // A breadth-first search of all that two hosts can do with one name, for a state in which both own it, or in which one
 // has resumed its lease after the other has owned it.
 
-import { NEVER } from '../../src/dht/features/claim/pledges/rules.js';
+import { NEVER } from '../../src/dht/features/claim/rules.js';
 import { type Layout, type Lists, layoutOf } from './layout.js';
 import type { Rule, Size } from './rule.js';
 import { HOST_NAMES, HOSTS, NOBODY, SeatModel, ticksBetween } from './seat.js';

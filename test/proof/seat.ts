@@ -3,7 +3,7 @@
 // Times are whole ticks, and the present is always 0. A time that is too long ago to matter stops receding, so the
 // number of states is finite.
 
-import { NEVER } from '../../src/dht/features/claim/pledges/rules.js';
+import { NEVER } from '../../src/dht/features/claim/rules.js';
 import { countsFor, type Rule, type Size } from './rule.js';
 
 export type Host = 0 | 1;
@@ -142,7 +142,7 @@ export class SeatModel {
     ];
   }
 
-  /** `Ledger.apply`, and then the response at the host's `Keeper`. */
+  /** `Keeper.answer`, and then the response at the host's `BookAtKeeper`. */
   #exchange(seat: Seat, host: Host, { action, knowsEdition, isStale }: Request): void {
     if (seat.list === NOBODY) return;
     const side = seat.sides[host];
@@ -226,13 +226,13 @@ export class SeatModel {
     const receipt = {
       sentAt: 0,
       receivedAt: 0,
-      listenedMs,
+      matureMs: listenedMs - this.#rule.youthFor(this.#maxLease),
       countedMs,
       unbrokenSince: isUnbroken ? NEVER : 0,
     };
     const ends = ticksBetween(1 - lease, lease);
     const votes = ticksBetween(1 - lease, 0).flatMap((instant) => {
-      const counts = (end: number) => countsFor(this.#rule, receipt, instant, this.#maxLease, end);
+      const counts = (end: number) => countsFor(this.#rule, receipt, instant, end);
       const runsUntil = ends.find(counts);
       return runsUntil === undefined
         ? []
@@ -342,7 +342,7 @@ export function ticksBetween(first: number, last: number): number[] {
   return Array.from({ length: last - first + 1 }, (_, i) => first + i);
 }
 
-export function expiryOfPledge({ pledge, sides }: Seat): number {
+function expiryOfPledge({ pledge, sides }: Seat): number {
   return pledge === undefined
     ? Infinity
     : (pledge.earlierExpiresAt ?? (sides[pledge.host].book as Book).expiresAt);

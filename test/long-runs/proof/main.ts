@@ -1,6 +1,5 @@
 // The exhaustive search for two owners, at larger sizes than in the tests. See `test/proof/README.md`.
 
-import { QUORUM_FLAWS, QUORUM_RULE, searchQuorums } from '../../proof/quorums.js';
 import { FLAWS, RULE, type Rule, type Size } from '../../proof/rule.js';
 import { search } from '../../proof/search.js';
 import { choices, type Given, integer } from '../../support/runs/flags.js';
@@ -37,29 +36,12 @@ export async function run({ keepers = NAMES, lease, without }: Given<typeof flag
     console.log();
   }
   if (without !== undefined) return;
-  searchDifferingQuorums();
   console.log('With the whole rule:');
   for (const name of keepers) {
     const { lists, lease: longest } = LAYOUTS[name];
     for (let other = 1; other <= (lease ?? longest); other++)
       if (searchAndPrint(RULE, { lists, leases: [lease ?? longest, other] }) !== 'safe') process.exitCode = 1;
   }
-}
-
-function searchDifferingQuorums(): void {
-  for (const { about, rule } of Object.values(QUORUM_FLAWS)) {
-    const steps = searchQuorums(rule, { smaller: 2, larger: 3 });
-    console.log(`If ${about}: ${steps ? ['TWO OWNERS', ...steps].join('\n  ') : 'safe'}\n`);
-    if (steps === undefined) process.exitCode = 1;
-  }
-  for (let smaller = 1; smaller <= 6; smaller++)
-    for (const larger of [smaller + 1, 20]) {
-      const steps = searchQuorums(QUORUM_RULE, { smaller, larger });
-      console.log(
-        `Quorums ${smaller} and ${larger}: ${steps ? ['TWO OWNERS', ...steps].join('\n  ') : 'safe'}`,
-      );
-      if (steps !== undefined) process.exitCode = 1;
-    }
 }
 
 function searchAndPrint(rule: Rule, size: Size): 'safe' | 'TWO OWNERS' {
