@@ -2,7 +2,7 @@
 
 import { actors } from '../../src/actors/index.js';
 import { idOf } from '../../src/index.js';
-import { SimulatedGroup, type StartOptions } from './simulated-group.js';
+import { SimulatedGroup, type StartOptions, WITH_KEEPERS } from './simulated-group.js';
 
 const LEASE_MS = 10_000;
 const FIRST_CALLS = 50;
@@ -14,8 +14,6 @@ export interface Setting {
   readonly hosts: number;
   /** How many random hosts get a call for each actor. Default: all. */
   readonly callers?: number;
-  /** Whether the nodes have `maxLeaseMs`. They always have a quorum. */
-  readonly isProved?: boolean;
   readonly build?: ActorBuild;
 }
 
@@ -58,21 +56,22 @@ export const stories = {
 const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `room-${i}`);
 
 async function withHosts<Result>(
-  { seed, hosts, isProved, build }: Setting,
+  { seed, hosts, build }: Setting,
   story: (group: SimulatedGroup, hosts: readonly Host[]) => Promise<Result>,
 ): Promise<Result> {
+  // An earlier release has a quorum in place of keepers.
   const options = {
-    quorum: Math.floor(hosts / 2) + 1,
-    ...(isProved && { maxLeaseMs: LEASE_MS }),
-    ...(build && { build }),
+    maxLeaseMs: LEASE_MS,
+    ...(build ? { build, quorum: Math.floor(hosts / 2) + 1 } : WITH_KEEPERS),
   };
   const group = new SimulatedGroup(seed, (host) => ({ id: idOf(`${host} of ${seed}`), ...options }), {
     latencyMs: (random) => 0.5 + random(),
   });
   let result: Result | undefined;
   await group.run(async () => {
+    if (build === undefined) await group.startKeepers();
     await group.startMany(hosts);
-    const all = group.all.map((node) =>
+    const all = group.all.slice(-hosts).map((node) =>
       (build?.actors ?? actors)(node, {
         prefix: 'room/',
         leaseMs: LEASE_MS,

@@ -1,9 +1,15 @@
-// A settled group with three replicas, and the claims and finds of its hosts.
+// A settled group with three replicas and three keepers, and the claims and finds of its hosts.
 
 import { closestOf } from '../../src/base/id/closest-list.js';
 import { keyOfId } from '../../src/base/id/key.js';
 import { type ClaimOptions, type ClaimResult, Identity, idOf, type Transport } from '../../src/index.js';
-import { type SharedOptions, SimulatedGroup, type StartOptions } from './simulated-group.js';
+import {
+  KEEPER_HOSTS,
+  type SharedOptions,
+  SimulatedGroup,
+  type StartOptions,
+  WITH_KEEPERS,
+} from './simulated-group.js';
 import { unattested } from './unattested.js';
 
 export const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `cart-${i}`);
@@ -64,23 +70,27 @@ export function byDistance(nodes: SimulatedGroup, name = 'cart-0'): string[] {
   return closestOf(keyOfId(idOf(name)), hosts, hosts.length).map(({ host }) => host);
 }
 
+/** The keepers run beside the `count` nodes, and every node that starts has their list. */
 export function amongOwners(
   scenario: (nodes: SimulatedGroup) => Promise<void>,
   {
     count = 24,
     hasNat = false,
+    hasKeepers = true,
     maxMs = 3_600_000,
     ...options
-  }: StartOptions & { count?: number; hasNat?: boolean; maxMs?: number } = {},
+  }: StartOptions & { count?: number; hasNat?: boolean; hasKeepers?: boolean; maxMs?: number } = {},
 ): Promise<void> {
   const shared: SharedOptions = (host, group) => ({
     replicas: 3,
+    ...(hasKeepers && WITH_KEEPERS),
     ...(hasNat && { transport: behindNat(group, host) }),
     ...options,
   });
   const nodes = new SimulatedGroup(1, shared, { latencyMs: { min: 2, max: 8 } });
   return nodes.run(
     async () => {
+      if (hasKeepers) await Promise.all(KEEPER_HOSTS.map((host) => nodes.start(host)));
       await nodes.startMany(count);
       await nodes.runtime.sleep(40_000);
       await scenario(nodes);
