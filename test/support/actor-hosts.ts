@@ -10,6 +10,7 @@ import { type ActorEvents, type ActorsOptions, actors, type Destination } from '
 import { LOCAL_VIEW, localViewOf } from '../../src/base/local-view.js';
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { ActorKeeper } from './actor-keeper.js';
 import { freePort } from './free-port.js';
 import { StallFreeRuntime } from './stall-free-runtime.js';
 
@@ -31,6 +32,7 @@ export class ActorHosts {
   /** The paths of all requests that actors have seen. */
   readonly seen: string[] = [];
   readonly failures: ActorEvents['failed'][] = [];
+  readonly keeper = new ActorKeeper();
   readonly #started: { node: Disgover; server: Server }[] = [];
 
   handle = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> =>
@@ -49,8 +51,7 @@ export class ActorHosts {
       transport: tcp({ port: await freePort() }),
       runtime: new StallFreeRuntime(),
       seeds,
-      replicas: 3,
-      ...(number === 0 && { expect: 1 }),
+      ...(await this.keeper.options()),
       ...more,
     });
     this.#started.push({ node, server });
@@ -59,8 +60,7 @@ export class ActorHosts {
     // A test may change what the actors believe the node to know.
     const view = localViewOf(node);
     Object.defineProperty(node, LOCAL_VIEW, { value: view });
-    // A busy machine must not end a lease.
-    const rooms = actors(node, { prefix: 'room/', url, leaseMs: 60_000, activate: () => number, ...options });
+    const rooms = actors(node, { prefix: 'room/', url, activate: () => number, ...options });
     rooms.on('failed', (failure) => this.failures.push(failure));
     const respond = (request: IncomingMessage, response: ServerResponse, actor: number) => {
       this.seen.push(request.url as string);
@@ -105,6 +105,7 @@ export class ActorHosts {
       await node.close({ timeoutMs: 0 });
       server.close().closeAllConnections();
     }
+    await this.keeper.close();
   }
 }
 

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import type { Actors } from '../../src/actors/index.js';
 import { Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { ActorKeeper } from './actor-keeper.js';
 import { freePort } from './free-port.js';
 
 export interface Place {
@@ -22,6 +23,7 @@ export class ActorSite {
   readonly serving: SiteHost[] = [];
   readonly #application: Application;
   readonly #all: Place[] = [];
+  readonly #keeper = new ActorKeeper();
   #turn = 0;
 
   constructor(application: Application) {
@@ -39,7 +41,7 @@ export class ActorSite {
       const node = await Disgover.start({
         transport: tcp({ port: await freePort() }),
         seeds,
-        ...(seeds.length === 0 && { expect: 1 }),
+        ...(await this.#keeper.options()),
       });
       const server = createServer();
       await once(server.listen(await freePort(), '127.0.0.1'), 'listening');
@@ -83,5 +85,6 @@ export class ActorSite {
       await node.close({ timeoutMs: 0 });
       server.close().closeAllConnections();
     }
+    await this.#keeper.close();
   }
 }

@@ -32,8 +32,8 @@ interface Counter {
 }
 
 const NAMES = ['ada', 'bob', 'cyd', 'dee'];
-/** A busy machine must not end a lease, and a stop that waits for itself must not end at all. */
-const PATIENT = { leaseMs: 60_000, graceMs: 600_000 };
+/** A stop that waits for itself must not end at all. */
+const PATIENT = { graceMs: 600_000 };
 
 async function deploy(
   application: Application,
