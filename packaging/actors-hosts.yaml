@@ -1,4 +1,4 @@
-# Any number of client-only hosts of examples/production. actors-nodes.yaml has their listening nodes.
+# Any number of client-only hosts of examples/production. actors-nodes.yaml has their keepers.
 # docs/actors/production.md says how to make the image and the Secret `shop`.
 apiVersion: v1
 kind: Service
@@ -70,8 +70,8 @@ spec:
           env:
             - name: HOST_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - { name: LISTENING_NODES, value: '3' }
-            - name: SEEDS
+            - { name: CLIENT_ONLY, value: 'true' }
+            - name: KEEPERS
               value: tcp://shop-node-0.shop-nodes:6742,tcp://shop-node-1.shop-nodes:6742,tcp://shop-node-2.shop-nodes:6742
             - { name: GROUP, value: shop-production }
             - { name: SECRET_FILE, value: /etc/disgover/secret }

@@ -1,10 +1,10 @@
-# The three listening nodes of a group of actors. actors-hosts.yaml has its hosts.
-# docs/actors/production.md says how to make the image and the Secret `shop`, and what to change for five nodes.
+# The three keepers of a group of actors. actors-hosts.yaml has its hosts.
+# docs/actors/production.md says how to make the image and the Secret `shop`, and what to change for five keepers.
 apiVersion: v1
 kind: Service
 metadata: { name: shop-nodes }
 spec:
-  # Gives each pod a name, also before it is ready: no node is ready until it has reached a quorum.
+  # Gives each pod a name, also before it is ready: no keeper is ready until it has met another.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: shop-node }
@@ -15,7 +15,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: shop-node }
 spec:
-  # A young node is not ready, so the next eviction waits until it counts for claims.
+  # A young keeper is not ready, so the next eviction waits until it counts for claims.
   maxUnavailable: 1
   selector:
     matchLabels: { app.kubernetes.io/name: shop-node }
@@ -27,7 +27,7 @@ kind: StatefulSet
 metadata: { name: shop-node }
 spec:
   serviceName: shop-nodes
-  # Must stay below twice the quorum.
+  # One for each --keeper below.
   replicas: 3
   # The first pod cannot become ready alone. Updates still replace one pod at a time, and wait until it is ready.
   podManagementPolicy: Parallel
@@ -68,15 +68,14 @@ spec:
         - name: agent
           image: disgover:0.9.0
           args:
-            # A new pod has a new address. Peers know it by its key, and seeds are resolved at each connection.
+            # A new pod has a new address. It finds its seat by dialling the keepers' names, which are resolved at each connection.
             - --listen=tcp://$(POD_IP):6742
-            - --seed=tcp://shop-node-0.shop-nodes:6742
-            - --seed=tcp://shop-node-1.shop-nodes:6742
-            - --seed=tcp://shop-node-2.shop-nodes:6742
+            - --keeper=tcp://shop-node-0.shop-nodes:6742
+            - --keeper=tcp://shop-node-1.shop-nodes:6742
+            - --keeper=tcp://shop-node-2.shop-nodes:6742
             - --group=shop-production
             - --secret-file=/etc/disgover/secret
             - --require-identity
-            - --quorum=2
             - --max-lease=10s
           env:
             - name: POD_IP
@@ -96,7 +95,7 @@ spec:
           livenessProbe:
             exec: *live
             timeoutSeconds: 5
-          # Fails while the node is young or below its quorum.
+          # Fails while the keeper is young.
           readinessProbe:
             exec:
               command:

@@ -1,4 +1,5 @@
-// A host of shopping carts: `npx tsx examples/actors/carts.ts [SEED]`. Each host takes requests for any cart.
+// A host of shopping carts: `npx tsx examples/actors/carts.ts [PORT]`. Start three, with the ports 6741, 6742 and 6743,
+// and any number without a port. Each host takes requests for any cart.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -7,8 +8,10 @@ import { Disgover } from 'disgover';
 import { actors, type RequestHead } from 'disgover/actors';
 import { tcp } from 'disgover/transports/tcp';
 
-const seeds = process.argv.slice(2);
-const node = await Disgover.start({ transport: tcp(), seeds, replicas: 3, expect: 1 });
+// The hosts at these addresses decide where each cart runs, so two of them must run.
+const { KEEPERS = 'tcp://127.0.0.1:6741,tcp://127.0.0.1:6742,tcp://127.0.0.1:6743' } = process.env;
+const [port = '0'] = process.argv.slice(2);
+const node = await Disgover.start({ transport: tcp({ port: Number(port) }), keepers: KEEPERS.split(',') });
 const server = createServer();
 await once(server.listen(0, '127.0.0.1'), 'listening');
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -32,4 +35,4 @@ process.once('SIGTERM', async () => {
 });
 
 const [address] = [node.contact.transport].flat();
-console.log(`seed tcp://127.0.0.1:${address?.port} shop ${url}`);
+console.log(`node tcp://127.0.0.1:${address?.port} shop ${url}`);

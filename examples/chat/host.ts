@@ -1,4 +1,5 @@
-// A host of chat rooms: `npx tsx examples/chat/host.ts [SEED]`. Start several, and open their pages.
+// A host of chat rooms: `npx tsx examples/chat/host.ts [PORT]`. Start three, with the ports 6741, 6742 and 6743, and
+// any number without a port. Then open their pages.
 
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -10,8 +11,10 @@ import { tcp } from 'disgover/transports/tcp';
 import { WebSocketServer } from 'ws';
 import { openRoom } from './room.js';
 
-const seeds = process.argv.slice(2);
-const node = await Disgover.start({ transport: tcp(), seeds, replicas: 3, expect: 1 });
+// The hosts at these addresses decide where each room runs, so two of them must run.
+const { KEEPERS = 'tcp://127.0.0.1:6741,tcp://127.0.0.1:6742,tcp://127.0.0.1:6743' } = process.env;
+const [port = '0'] = process.argv.slice(2);
+const node = await Disgover.start({ transport: tcp({ port: Number(port) }), keepers: KEEPERS.split(',') });
 const page = await readFile(new URL('page.html', import.meta.url));
 const server = createServer((_request, response) =>
   response.setHeader('content-type', 'text/html').end(page),
@@ -34,4 +37,4 @@ for (const signal of ['SIGINT', 'SIGTERM'])
   });
 
 const [address] = [node.contact.transport].flat();
-console.log(`process ${process.pid} seed tcp://127.0.0.1:${address?.port} page ${url}/lobby`);
+console.log(`process ${process.pid} node tcp://127.0.0.1:${address?.port} page ${url}/lobby`);

@@ -31,19 +31,50 @@ tests:
             exp_annotations:
               summary: No host reports metrics.
 
-  - name: a host below its quorum alerts
+  - name: an isolated host alerts
     interval: 1m
     input_series:
-      - series: disgover_conditions{job="disgover", instance="host-1", condition="belowQuorum", code="ERR_CLAIM_UNDECIDED"}
+      - series: disgover_conditions{job="disgover", instance="host-1", condition="isolated", code="ERR_NO_NODES"}
         values: _ 1x9
     alert_rule_test:
       - { alertname: DisgoverHostCutOff, eval_time: 1m, exp_alerts: [] }
       - alertname: DisgoverHostCutOff
         eval_time: 2m
         exp_alerts:
-          - exp_labels: { severity: critical, job: disgover, instance: host-1, condition: belowQuorum }
+          - exp_labels: { severity: critical, job: disgover, instance: host-1, condition: isolated }
             exp_annotations:
-              summary: host-1 cannot run actors or jobs (belowQuorum). Check the other hosts and the network.
+              summary: host-1 is cut off from other nodes (isolated). Check the other hosts and the network.
+
+  - name: a keeper that stays down alerts, and so does a host that lacks a majority
+    interval: 1m
+    input_series:
+      - series: disgover_keeper_ready{job="disgover", instance="host-1", keeper="a"}
+        values: 1 0x9
+      - series: disgover_keeper_ready{job="disgover", instance="host-1", keeper="b"}
+        values: 1 0x9
+      - series: disgover_keeper_ready{job="disgover", instance="host-1", keeper="c"}
+        values: 1x10
+      - series: disgover_keeper_ready{job="disgover", instance="host-2", keeper="a"}
+        values: 1 0x9
+      - series: disgover_keeper_ready{job="disgover", instance="host-2", keeper="b"}
+        values: 1x10
+      - series: disgover_keeper_ready{job="disgover", instance="host-2", keeper="c"}
+        values: 1x10
+    alert_rule_test:
+      - { alertname: DisgoverKeeperDown, eval_time: 2m, exp_alerts: [] }
+      - alertname: DisgoverKeeperDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: disgover, keeper: a }
+            exp_annotations:
+              summary: No host can use the keeper a. Stop no other keeper until it is back.
+      - { alertname: DisgoverTooFewKeepers, eval_time: 1m, exp_alerts: [] }
+      - alertname: DisgoverTooFewKeepers
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover, instance: host-1 }
+            exp_annotations:
+              summary: host-1 lacks a majority of the keepers, so it cannot start actors or jobs. Check them and the network.
 
   - name: a host that others cannot reach alerts once for all its kinds of actor
     interval: 1m
@@ -91,7 +122,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: disgover, name: report }
             exp_annotations:
-              summary: Several hosts run the job report, so the group is split. Compare their settings.
+              summary: Several hosts run the job report, so they use different keepers. Compare their settings.
 
   - name: a single lost claim alerts for five minutes
     interval: 1m
@@ -106,6 +137,20 @@ tests:
           - exp_labels: { severity: warning, job: disgover, instance: host-1, condition: claimLost }
             exp_annotations:
               summary: host-1 reports claimLost, so actors or the job may have been interrupted. See its log.
+
+  - name: a single takeover alerts for five minutes
+    interval: 1m
+    input_series:
+      - series: disgover_events_total{job="disgover", instance="host-1", event="takeover"}
+        values: 0 0 1x9
+    alert_rule_test:
+      - { alertname: DisgoverTakeover, eval_time: 8m, exp_alerts: [] }
+      - alertname: DisgoverTakeover
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: disgover, instance: host-1 }
+            exp_annotations:
+              summary: host-1 has taken actors or a job from a host that did not respond.
 
   - name: a second restart alerts, and the first does not
     interval: 1m
@@ -169,7 +214,7 @@ tests:
             exp_annotations:
               summary: Calls queue up at host-1. Check its load, and how long activate takes.
 
-  - name: a host without room for pledges alerts
+  - name: a keeper without room for pledges alerts
     interval: 1m
     input_series:
       - series: disgover_conditions{job="disgover", instance="host-1", condition="pledgesFull", code="ERR_TOO_MANY_CONTACTS"}
@@ -182,18 +227,18 @@ tests:
             exp_annotations:
               summary: Some actors cannot start, because host-1 reports pledgesFull. See its log.
 
-  - name: any warning alerts if it lasts, but a young host does not
+  - name: any warning alerts if it lasts, but a young keeper does not
     interval: 1m
     input_series:
       - series: disgover_conditions{job="disgover", instance="host-2", condition="young", code="ERR_NOT_READY"}
         values: 1x9
-      - series: disgover_conditions{job="disgover", instance="host-1", condition="quorumTooSmall", code="ERR_QUORUM_TOO_SMALL"}
+      - series: disgover_conditions{job="disgover", instance="host-1", condition="keeperConflict", code="ERR_KEEPER_CONFLICT"}
         values: _ 1x9
     alert_rule_test:
       - { alertname: DisgoverWarningPersists, eval_time: 5m, exp_alerts: [] }
       - alertname: DisgoverWarningPersists
         eval_time: 6m
         exp_alerts:
-          - exp_labels: { severity: warning, job: disgover, instance: host-1, condition: quorumTooSmall, code: ERR_QUORUM_TOO_SMALL }
+          - exp_labels: { severity: warning, job: disgover, instance: host-1, condition: keeperConflict, code: ERR_KEEPER_CONFLICT }
             exp_annotations:
-              summary: host-1 keeps reporting quorumTooSmall. Its log has the cause and the remedy.
+              summary: host-1 keeps reporting keeperConflict. Its log has the cause and the remedy.

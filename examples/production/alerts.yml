@@ -17,11 +17,26 @@ groups:
           summary: 'No host reports metrics.'
 
       - alert: DisgoverHostCutOff
-        expr: sum by (job, instance, condition) (disgover_conditions{condition=~"isolated|undiallable|belowQuorum"}) > 0
+        expr: sum by (job, instance, condition) (disgover_conditions{condition=~"isolated|undiallable"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} cannot run actors or jobs ({{ $labels.condition }}). Check the other hosts and the network.'
+          summary: '{{ $labels.instance }} is cut off from other nodes ({{ $labels.condition }}). Check the other hosts and the network.'
+
+      # A restarted keeper is not ready for MAX_LEASE_MS. If that is more than half a minute, lengthen both `for`.
+      - alert: DisgoverKeeperDown
+        expr: max by (job, keeper) (disgover_keeper_ready) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'No host can use the keeper {{ $labels.keeper }}. Stop no other keeper until it is back.'
+
+      - alert: DisgoverTooFewKeepers
+        expr: avg by (job, instance) (disgover_keeper_ready) <= 0.5
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} lacks a majority of the keepers, so it cannot start actors or jobs. Check them and the network.'
 
       - alert: DisgoverHostUnreachable
         expr: sum by (job, instance) (disgover_conditions{condition="urlUnreachable"}) > 0
@@ -43,16 +58,22 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Several hosts run the job {{ $labels.name }}, so the group is split. Compare their settings.'
+          summary: 'Several hosts run the job {{ $labels.name }}, so they use different keepers. Compare their settings.'
 
       # This reads the gauge, because increase() misses a counter's first event.
       - alert: DisgoverFailover
-        expr: sum by (job, instance, condition) (max_over_time(disgover_conditions{condition=~"claimLost|takeover|paused"}[5m])) > 0
+        expr: sum by (job, instance, condition) (max_over_time(disgover_conditions{condition=~"claimLost|paused"}[5m])) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.condition }}, so actors or the job may have been interrupted. See its log.'
 
-      # A host that restarts at once needs no takeover, so its peers report none. A deploy restarts it only once.
+      - alert: DisgoverTakeover
+        expr: sum by (job, instance) (increase(disgover_events_total{event="takeover"}[5m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has taken actors or a job from a host that did not respond.'
+
+      # A deploy restarts a host only once.
       - alert: DisgoverHostRestarting
         expr: changes(process_start_time_seconds{job="disgover"}[15m]) > 1
         labels: { severity: warning }
@@ -81,7 +102,7 @@ groups:
         annotations:
           summary: 'Calls queue up at {{ $labels.instance }}. Check its load, and how long activate takes.'
 
-      # This covers all other warnings, such as a seed that is down or a quorum that is too small. Every new host is young.
+      # This covers all other warnings, such as keepers whose lists differ. Every new keeper is young.
       - alert: DisgoverWarningPersists
         expr: disgover_conditions{condition!="young"} > 0
         for: 5m

@@ -1,7 +1,6 @@
 // The settings of a host, from environment variables. A missing or malformed one stops the start.
 
 import { BlockList, isIPv6 } from 'node:net';
-import { seedsOfEnvironment } from 'disgover/bootstrap';
 
 export type Config = ReturnType<typeof readConfig>;
 
@@ -20,15 +19,9 @@ export function readConfig(env: NodeJS.ProcessEnv) {
   const ip = required('HOST_IP');
   const port = integer('PORT', 8080);
   const leaseMs = integer('LEASE_MS', 10_000);
-  // With separate listening nodes, hosts do not count for the quorum, so their number is free.
-  const isClientOnly = Boolean(env.LISTENING_NODES);
-  if (isClientOnly && env.HOSTS) throw new Error('set either HOSTS or LISTENING_NODES');
-  const sizeName = isClientOnly ? 'LISTENING_NODES' : 'HOSTS';
-  const nodes = integer(sizeName, 5, 1);
-  const majority = Math.floor(nodes / 2) + 1;
-  // Five hosts with a quorum of four survive one failure, and leave room for two more hosts in a deploy.
-  const quorum = isClientOnly ? integer('QUORUM', majority, majority) : integer('QUORUM', 4);
-  if (quorum > nodes) throw new Error(`QUORUM must be at most the ${nodes} ${sizeName}, got ${quorum}`);
+  const keepers = required('KEEPERS');
+  if (!/^(true|false|)$/.test(env.CLIENT_ONLY ?? ''))
+    throw new Error(`CLIENT_ONLY must be true or false, got ${env.CLIENT_ONLY}`);
   return {
     ip,
     port,
@@ -37,15 +30,12 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     adminPort: integer('ADMIN_PORT', 9464),
     group: required('GROUP'),
     secretFile: required('SECRET_FILE'),
-    seeds: seedsOfEnvironment({ DISGOVER_SEEDS: required('SEEDS') }),
-    isClientOnly,
-    /** How many hosts start together. Client-only hosts wait for their quorum instead. */
-    hosts: isClientOnly ? undefined : nodes,
-    quorum,
+    // A host whose address is in the list is a keeper itself.
+    keepers: keepers === 'self' ? ('self' as const) : listOf(keepers),
+    isClientOnly: env.CLIENT_ONLY === 'true',
     leaseMs,
-    // With the quorum, this rules out two owners. 0 turns it off, so that a host for development need not wait.
-    maxLeaseMs: integer('MAX_LEASE_MS', leaseMs),
-    trustProxy: isInSubnets(env.TRUSTED_PROXIES?.match(/[^\s,]+/g) ?? []),
+    maxLeaseMs: integer('MAX_LEASE_MS', leaseMs, leaseMs),
+    trustProxy: isInSubnets(listOf(env.TRUSTED_PROXIES)),
     // If the host closed an idle connection before the load balancer does, a request could get 502.
     keepAliveMs: integer('KEEP_ALIVE_MS', 620_000, 5_000),
     databaseUrl: env.DATABASE_URL,
@@ -53,6 +43,10 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     shutdownDelayMs: integer('SHUTDOWN_DELAY_MS', 5_000),
     logLevel: env.LOG_LEVEL || 'info',
   };
+}
+
+function listOf(text = ''): string[] {
+  return text.match(/[^\s,]+/g) ?? [];
 }
 
 function isInSubnets(subnets: readonly string[]): (address: string) => boolean {

@@ -20,7 +20,7 @@ export interface KindOptions<Actor> extends ActorsOptions<Actor> {
 export type Job = (context: { signal: AbortSignal; stillOwns(): boolean }) => Promise<void>;
 
 export async function startHost(config: Config, logger: Logger, nodeOptions: DisgoverOptions) {
-  const { group, seeds, quorum, leaseMs, maxLeaseMs, url, trustProxy } = config;
+  const { group, keepers, leaseMs, maxLeaseMs, url, trustProxy } = config;
   const registry = new Registry();
   const store = await openStore(config.databaseUrl, {
     timeoutMs: config.databaseTimeoutMs,
@@ -30,10 +30,8 @@ export async function startHost(config: Config, logger: Logger, nodeOptions: Dis
   const node = await Disgover.start({
     group,
     requireIdentity: true,
-    seeds,
-    ...(config.hosts !== undefined && { expect: config.hosts }),
-    quorum,
-    ...(maxLeaseMs > 0 && { maxLeaseMs }),
+    keepers,
+    maxLeaseMs,
     logger,
     metrics: nodeMetrics(registry),
     ...nodeOptions,

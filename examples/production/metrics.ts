@@ -1,6 +1,6 @@
 // The Prometheus metrics that alerts.yml reads.
 
-import type { Disgover, Metrics } from 'disgover';
+import type { Disgover, KeeperStatus, Metrics } from 'disgover';
 import type { Actors } from 'disgover/actors';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 
@@ -12,6 +12,8 @@ export function nodeMetrics(registry: Registry): Metrics {
     labelNames: ['event', 'code', 'prefix'],
     registers: [registry],
   });
+  // An alert would miss the first event of a counter that has not been 0 before.
+  events.inc({ event: 'takeover' }, 0);
   const durations = new Histogram({
     name: 'disgover_duration_seconds',
     help: 'Durations of finds, and of requests to other nodes.',
@@ -53,6 +55,24 @@ export function addGauges(
   gauge('disgover_job_running', '1 while this host runs the singleton job.', ['name'], (running) => {
     for (const [name, isRunning] of isJobRunning) running.set({ name }, Number(isRunning));
   });
+
+  // A keeper that is cut off would delay the scrape by seconds. So each scrape reports the responses to the previous one.
+  let keepers: readonly KeeperStatus[] = [];
+  gauge(
+    'disgover_keeper_ready',
+    '1 while this host can use the keeper for new claims.',
+    ['keeper'],
+    (ready) => {
+      ready.reset();
+      for (const { address, state } of keepers) ready.set({ keeper: address }, Number(state === 'ready'));
+      node.keepers().then(
+        (latest) => {
+          keepers = latest;
+        },
+        () => {}, // the node has closed
+      );
+    },
+  );
 
   new Gauge({
     name: 'disgover_conditions',

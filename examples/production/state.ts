@@ -73,7 +73,7 @@ export async function loadState<Value>(
     return known;
   }
 
-  /** Without a quorum, a second owner may have written while `stillOwns()` was true here. So reads ask the database too. */
+  /** Reads ask the database too, so they stay right even if a frozen machine or a misplaced keeper causes a second owner. */
   async function latest(): Promise<Version> {
     const version = known;
     return version && (await ask(() => store.hasToken(key, version.token))) ? version : take();
