@@ -9,8 +9,8 @@ const pollMs = 3_000;
 export const times = Object.freeze({
   // Nodes
   /**
-   * How long an unresponsive node still counts towards the majorities that finds and claims need. So the smaller
-   * side of a partition decides nothing for this long, and then continues as a separate group.
+   * How long an unresponsive node still counts towards the majorities that finds need. So the smaller
+   * side of a partition reports no misses for this long, and then continues as a separate group.
    */
   silentNodeMs: 30_000,
   /**
@@ -26,20 +26,11 @@ export const times = Object.freeze({
   closeSilenceMs: 1_500,
 
   // Hosts
-  /**
-   * How long a holder remembers that a host is unresponsive. Must not exceed the time that a claim waits before it
-   * treats the host as dead.
-   */
-  silentHostMs: limits.claimLeaseMs,
-  /**
-   * Replaces `silentHostMs` for a find that wants a fresh result. Must not exceed the lowest `deadAfterMs` that a
-   * claim accepts.
-   */
+  /** How long a holder remembers that a host is unresponsive. */
+  silentHostMs: 5_000,
+  /** Replaces `silentHostMs` for a find that wants a fresh result. */
   minSilentHostMs: 1_000,
-  /**
-   * How long a restarted host has to register its ids again. Another node's claim for one of those ids extends its
-   * own deadline by this much.
-   */
+  /** How long a restarted host has to register its ids again. */
   restartGraceMs: 10_000,
   /**
    * How long a host and a holder keep trying to reach each other. Longer retries are not needed: a node notices
@@ -51,17 +42,6 @@ export const times = Object.freeze({
    * `maxAgeMs` of 30 seconds.
    */
   redeliveryMs: 5_000,
-
-  /**
-   * The interval between PINGs to an unresponsive host. No request times out sooner, so one PING is always in
-   * flight.
-   */
-  probeMs: limits.requestFloorMs,
-  /**
-   * How long a holder keeps an id reserved for a claimant that is unresponsive. A reservation is the holder's vote
-   * for the claim, so a claim must collect its votes within this time.
-   */
-  reservedMs: 5_000,
   /**
    * The longest pause after which a host may resume its actors. Copies have a third of their lifetime left when they are
    * republished, so none expires within this time.

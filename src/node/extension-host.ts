@@ -109,9 +109,9 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     const wasSurelyGone = liveness.isSurelyGone(node);
     routing.onGoodbye(node);
     // A cluster also declares its members dead if a firewall rejects all our connections. So that verdict is no
-    // better evidence than a refused connection, and must not let this node renew its leases alone.
+    // better evidence than a refused connection.
     if (isSilent && !wasSurelyGone) liveness.markGone(node, options.runtime.now());
-    contacts.onHostDied(node, isSilent);
+    contacts.onHostDied(node);
     // The member may have restarted as a plain node, which answers, but never tells the cluster that it lives.
     if (isSilent && counts)
       void majority.onDeclaredDead(node).then((answers) => answers && contacts.onHostAnswered(node));

@@ -66,7 +66,7 @@ export interface Extension {
   find?(id: ContactId): Contact | undefined;
   /** The newest known version of an id, even if `find` omits it. `node.register` creates a newer one. */
   latest?(id: ContactId): Contact | undefined;
-  /** The contact of an id that a living or restarting host has, even if `find` omits it. No claim wins. */
+  /** The contact of an id that a living or restarting host has, even if `find` omits it. Watches then ride out a restart. */
   withheld?(id: ContactId): Contact | undefined;
   /**
    * Checks whether a copy from a holder or from the cache is stale. If you define it, the node accepts the
@@ -134,7 +134,7 @@ export interface ExtensionHost {
   /**
    * Reports a node as dead. It leaves the routing table, and finds omit the contacts that it hosted until a
    * node answers at its address. With `isSilent`, it may be running behind a partition. So it counts as a silent node
-   * for claims and misses, and claims of its ids wait for it as for any silent host.
+   * when a find decides whether an id is missing.
    */
   gone(contact: Contact, options?: { readonly isSilent?: boolean }): void;
   /** Reports a node as alive, so that the routing table need not ping it. */

@@ -103,8 +103,7 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
 
   get effect(): RequestEffect {
     if (!isRead(this.#request)) return 'write';
-    // A visit gets extra time for its own sake, and not because the peer must forward it.
-    return this.waitMs === 0 && (this.extraMs === 0 || this.#options.visit) ? 'quickRead' : 'read';
+    return this.waitMs === 0 && this.extraMs === 0 ? 'quickRead' : 'read';
   }
 
   message(requestId: number): Request {

@@ -1,6 +1,6 @@
 // Tells a host that its contact has lost to another one, in case the winning host cannot reach it. The losing
 // host does not take our word: it sends its contact to the holders again, and learns the winner from them. So a
-// false notice costs only those requests. A former owner learns of a takeover in the same way (`claim/voter/former-owners.ts`).
+// false notice costs only those requests.
 //
 // Invariant: a notice stays in its host's queue until the host answers it or has exited, or times.retryWindowMs has passed.
 // A host that was cut off for that long republishes its ids by itself, and finds out then.
@@ -11,7 +11,7 @@ import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import type { ResolvedOptions } from '../../options.js';
 import { times } from '../../times.js';
 import type { Contacts } from '../contacts/contacts.js';
-import { type Confirmation, type HostCopy, hostKeyOf, mayAnswerLater } from '../contacts/copy.js';
+import { type HostCopy, hostKeyOf, mayAnswerLater } from '../contacts/copy.js';
 import type { HostChecks } from './host-checks.js';
 
 export interface NoticesDeps {
@@ -24,7 +24,7 @@ export interface NoticesDeps {
 interface Notice {
   readonly copy: HostCopy;
   readonly expiresAt: number;
-  readonly resolve: (answer: Confirmation | undefined) => void;
+  readonly resolve: () => void;
 }
 
 const RETRY_PAUSE_MS = 4_000;
@@ -35,7 +35,7 @@ export class Notices {
   readonly #deps: NoticesDeps;
   // The id and host of each loser that is being told. Has at most limits.noticesAtOnce entries.
   readonly #losers = new LazyMap<string, true>();
-  // Has a notice for each of `#losers`, and for at most limits.takenOver former owners.
+  // Has a notice for each of `#losers`.
   readonly #queuesByHost = new LazyMap<string, Set<Notice>>();
 
   constructor(deps: NoticesDeps) {
@@ -63,12 +63,12 @@ export class Notices {
     if (this.#losers.has(key) || this.#losers.size >= limits.noticesAtOnce) return;
     this.#losers.set(key, true);
     if (delayMs > 0) await this.#deps.alarms.sleep(delayMs);
-    await this.tell(loser);
+    await this.#tell(loser);
     this.#losers.delete(key);
   }
 
-  /** Resolves to the host's answer, which is `silent` if the host has exited, or to `undefined` if the notice expires. */
-  tell(copy: HostCopy): Promise<Confirmation | undefined> {
+  /** Resolves when the host has responded or exited, or the notice has expired. */
+  #tell(copy: HostCopy): Promise<void> {
     const hostKey = hostKeyOf(copy.contact, copy.host);
     const expiresAt = this.#deps.options.runtime.now() + times.retryWindowMs;
     return new Promise((resolve) => {
@@ -94,7 +94,7 @@ export class Notices {
       for (const notice of queue) {
         if (notice.expiresAt > options.runtime.now()) break;
         queue.delete(notice);
-        notice.resolve(undefined);
+        notice.resolve();
       }
     }
     this.#queuesByHost.delete(hostKey);
@@ -109,7 +109,7 @@ export class Notices {
     // A host that has exited has done so for all its notices. Further ones gather during the pause.
     const hasExited = answer.type === 'silent';
     for (const answered of hasExited ? queue : [notice]) {
-      answered.resolve(answer);
+      answered.resolve();
       queue.delete(answered);
     }
     return !hasExited;

@@ -61,8 +61,8 @@ export class HeldContacts {
   #noExpiryBefore = Number.POSITIVE_INFINITY;
   /** The distance of the nearest key that the last eviction dropped. */
   #lastEvictionCutoff = Number.POSITIVE_INFINITY;
-  /** Copies at `minDistance` or further may have been evicted. Their hosts will send them again by `until`. */
-  #recentEvictions = { minDistance: Number.POSITIVE_INFINITY, until: 0 };
+  /** By this time, the hosts have sent all evicted copies again. */
+  #evictedUntil = 0;
 
   constructor(ownKey: Key, now: () => number, maxBytes: number = limits.heldBytes) {
     this.maxSize = Math.floor((limits.heldEntries * maxBytes) / limits.heldBytes);
@@ -140,13 +140,8 @@ export class HeldContacts {
     return hasMaxHosts && !this.has(contact);
   }
 
-  /** Whether a copy with this key may have been evicted, without its host knowing. */
-  mayHaveEvicted(key: Key): boolean {
-    return this.#distanceOf({ key }) >= this.#recentEvictions.minDistance && this.hasEvictedRecently;
-  }
-
   get hasEvictedRecently(): boolean {
-    return this.#now() < this.#recentEvictions.until;
+    return this.#now() < this.#evictedUntil;
   }
 
   /**
@@ -288,12 +283,7 @@ export class HeldContacts {
   /** Remembers that the keys at the distance `cutoff` or further are missing until their hosts republish them. */
   #recordEviction(cutoff: number): void {
     this.#lastEvictionCutoff = cutoff;
-    const now = this.#now();
-    const overlapsEarlierEviction = now < this.#recentEvictions.until;
-    const minDistance = overlapsEarlierEviction
-      ? Math.min(cutoff, this.#recentEvictions.minDistance)
-      : cutoff;
-    this.#recentEvictions = { minDistance, until: now + REPUBLISHED_WITHIN_MS };
+    this.#evictedUntil = this.#now() + REPUBLISHED_WITHIN_MS;
     this.onEvicted();
   }
 

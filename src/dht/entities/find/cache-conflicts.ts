@@ -72,8 +72,7 @@ export class CacheConflicts {
   async #confirmAndChoose(cached: HostCopy, found: Copy): Promise<Copy> {
     const askedAt = this.#deps.options.runtime.now();
     const confirmation = await askAbout(cached, false, this.#deps, askedAt).catch(() => SILENT);
-    // Only the holders know whether a claim has been taken over. Its former owner may not have heard of that yet.
-    if (confirmation.type !== 'confirmed' || confirmation.isOwner) return found;
+    if (confirmation.type !== 'confirmed') return found;
     const confirmed = { ...confirmation.copy, silent: undefined };
     return isSameHost(confirmed, found) ? confirmed : this.#choose(confirmed, found);
   }

@@ -13,7 +13,6 @@ export type Later<Result> = Result | Promise<Result>;
 export interface Outcome
   extends Pick<Nodes, 'deferred' | 'hasMore' | 'withdrewAll' | 'subscription' | 'waited'> {
   readonly unsure?: Unsure | undefined;
-  readonly untouchedMs?: number | undefined;
   readonly value?: Value;
 }
 

@@ -5,7 +5,7 @@ import type { Reports } from '../../reports.js';
 import type { Contacts } from '../contacts/contacts.js';
 
 const DETAIL =
-  'this node has no room for the contacts that it should hold, so finds may miss them and claims may fail: raise heldBytes, or lower replicas';
+  'this node has no room for the contacts that it should hold, so finds may miss them: raise heldBytes, or lower replicas';
 
 export function reportEvictions({ held }: Contacts, reports: Pick<Reports, 'raise'>): void {
   held.onEvicted = () => {

@@ -10,7 +10,6 @@ import { wallClock } from '../../../base/runtime/wall-clock.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { checkObject, descriptorsOf, givenId, lacksAddressType, withId } from '../../contact-input.js';
-import { CLAIM_MARKS } from '../contacts/copy.js';
 import type { Relays } from '../relay/relays.js';
 import { contains, differsOnlyInDefaults, isSame } from './contact-match.js';
 import type { RegistrarDeps } from './deps.js';
@@ -131,7 +130,7 @@ export class ContactBuilder {
       !arbitration.isLeasedSet(filled) &&
       contains(registration.contact.data, filled.contact.data);
     // `withId` has replaced the name with the id.
-    const ignored = { transport: null, name: null, ...CLAIM_MARKS, ...(isAddition && { data: null }) };
+    const ignored = { transport: null, name: null, ...(isAddition && { data: null }) };
     return differsOnlyInDefaults(
       { data: {}, ...input.contact, ...ignored },
       { ...filled.contact, ...ignored },

@@ -113,14 +113,6 @@ export class RepublishTriggers {
     this.#deps.announcer.republishThrottled(id);
   }
 
-  /**
-   * Called while holders put off storing our claimed contact until they have verified our address. They do not
-   * report when that is done, so we send the contact again.
-   */
-  onDeferred(id: ContactId): void {
-    this.#deps.announcer.republish(id);
-  }
-
   /** Republishes all relayed contacts: they list their relays, so each needs a new version. */
   onRelaysChanged(): Promise<unknown> {
     return Promise.all(Array.from(this.#deps.relayed.ids, (id) => this.#announce(id)));

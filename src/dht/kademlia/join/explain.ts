@@ -18,7 +18,7 @@ export interface ExplainInput {
 }
 
 export const REJECTED_HINT =
-  'this node does not run alone, and starts no claims or actors, while a running seed rejects it. Correct the cause, or stop that seed';
+  'this node does not run alone while a running seed rejects it. Correct the cause, or stop that seed';
 
 const NO_RESPONSE_HINT =
   'the seed accepts the connection but does not respond: check that it is a running node';

@@ -2,7 +2,7 @@
 // case they are in a separate network. Seeds are then polled, because one that restarts knows nobody.
 //
 // Invariant: a node that has neither joined nor run alone does not become `alone` while a seed rejects it. The seed's
-// group is alive, and may own the names that this node would claim. Rejection is mutual, so a node that was there first
+// group is alive, and has names that this node would report as not found. Rejection is mutual, so a node that was there first
 // ignores it. Otherwise any newcomer with a wrong secret could stop a healthy host.
 
 import type { Fallback } from '../../../base/contracts/bootstrap-source.js';

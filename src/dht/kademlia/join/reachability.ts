@@ -46,11 +46,11 @@ export class Reachability {
     this.#listensSince = deps.options.runtime.now();
   }
 
-  /** At the proved level, a deploy relies on each new node as a part of the quorum. So that node asks its peers to dial it. */
+  /** A deploy relies on each new keeper. So a node that may be one asks its peers to dial it. */
   get awaitsCheck(): boolean {
-    const { maxLeaseMs, runtime } = this.#deps.options;
+    const { keepers, runtime } = this.#deps.options;
     const isNew = runtime.now() < this.#listensSince + FIRST_CHECK_MS;
-    return maxLeaseMs !== undefined && this.#status === 'unknown' && isNew;
+    return typeof keepers === 'object' && this.#status === 'unknown' && isNew;
   }
 
   get isUndiallable(): boolean {

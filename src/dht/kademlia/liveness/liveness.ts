@@ -2,10 +2,10 @@
 //
 // A node is `silent` (unresponsive) from its first unanswered request until its next response. It may still
 // be running behind a partition. A node that has provably exited (`evidence.ts`) is `gone`. Lookups skip
-// both kinds, so finds and claims need these records to tell a departed holder from an unreachable one.
+// both kinds, so finds need these records to tell a departed holder from an unreachable one.
 //
 // Invariant: a node that lookups skip, or that the routing table drops, is silent or gone in the same record. Otherwise a
-// claim would neither ask that holder nor count it as missing, and a name could get two owners. So a quarantine starts a
+// find would neither ask that holder nor count it as missing, and could report a false miss. So a quarantine starts a
 // silence unless the node is gone, a response ends both, and a record that is evicted takes its quarantine with it.
 
 import type { Runtime } from '../../../base/contracts/runtime.js';
@@ -95,7 +95,7 @@ export class Liveness {
   recordFailure(node: EncodedContact, error: DisgoverError, isInRoutingTable: boolean): void {
     const now = this.#runtime.now();
     this.records.open(node, isInRoutingTable);
-    const isExpected = !isInRoutingTable && this.hasJustLeft(node.id, node);
+    const isExpected = !isInRoutingTable && this.#hasJustLeft(node);
     if (stillCountsAfter(error) && !isExpected) this.#startOrExtendSilence(node, now, isInRoutingTable);
     else if (!this.isGone(node)) this.markGone(node, now);
     // A request that we never sent says nothing about the network.
@@ -104,10 +104,10 @@ export class Liveness {
   }
 
   /** Silence does not undo a goodbye. Later, or at another address, the id may belong to a new process. */
-  hasJustLeft(id: ContactId, at: EncodedContact): boolean {
-    const [record, now] = [this.records.get({ id }), this.#runtime.now()];
+  #hasJustLeft(node: EncodedContact): boolean {
+    const [record, now] = [this.records.get(node), this.#runtime.now()];
     if (record?.state !== 'gone' || record.leftAt === undefined) return false;
-    return now - record.leftAt < times.silentNodeMs && haveSameAddresses(record.node, at);
+    return now - record.leftAt < times.silentNodeMs && haveSameAddresses(record.node, node);
   }
 
   #startOrExtendSilence(node: EncodedContact, now: number, isInRoutingTable: boolean): void {
@@ -123,12 +123,6 @@ export class Liveness {
   #startOrExtendOutage(failedNode: EncodedContact, now: number): void {
     this.#outage ??= { since: now, failedIds: new Set() };
     if (this.#outage.failedIds.size < OUTAGE_NODES) this.#outage.failedIds.add(failedNode.id);
-  }
-
-  /** Lets the silence of an unresponsive node count only from `time`, because another node still hears from it. */
-  postponeSilence(node: EncodedContact, time: number): void {
-    const silence = this.#silenceOf(node);
-    if (silence !== undefined && time > silence.since) this.#setSilence(node, { ...silence, since: time });
   }
 
   /** Records that other nodes or the application report a node in our routing table as unresponsive. */
@@ -174,14 +168,6 @@ export class Liveness {
     });
   }
 
-  /** Extends a running quarantine, if the node has failed at the addresses at which the caller already probes it. */
-  prolongQuarantine(id: ContactId, probed: EncodedContact, ms: number): void {
-    const [record, now] = [this.records.get({ id }), this.#runtime.now()];
-    if (!record?.quarantine?.contact || now >= record.quarantine.until) return;
-    if (haveSameAddresses(record.quarantine.contact, probed))
-      record.quarantine = { ...record.quarantine, until: Math.max(record.quarantine.until, now + ms) };
-  }
-
   /** Whether lookups skip the node. If a contact is given, the node must have failed under exactly that one. */
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
     const quarantine = this.records.get({ id })?.quarantine;
@@ -200,7 +186,7 @@ export class Liveness {
     this.records.dropPassing(({ node, state }) =>
       isSilent(state)
         ? now - state.lastFailureAt >= STALE_SILENCE_MS
-        : !this.isQuarantined(node.id) && !this.hasJustLeft(node.id, node),
+        : !this.isQuarantined(node.id) && !this.#hasJustLeft(node),
     );
   }
 
@@ -229,11 +215,6 @@ export class Liveness {
     return this.isSilent(node) || this.isGone(node);
   }
 
-  /** Whether the node has said goodbye, or another node has taken its address. No firewall looks like that. */
-  hasDeparted(node: EncodedContact): boolean {
-    return this.isGone(node) && this.records.get(node)?.leftAt !== undefined;
-  }
-
   /** Whether the node has certainly left, and is not merely cut off from us. */
   isSurelyGone(node: EncodedContact): boolean {
     if (!this.isGone(node)) return false;
@@ -252,14 +233,14 @@ export class Liveness {
     return this.records.get(node)?.reachedAt ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether the node has been unresponsive for so long that finds and claims no longer count it. */
+  /** Whether the node has been unresponsive for so long that finds no longer count it. */
   isSilentTooLong(node: EncodedContact, asOf = this.#runtime.now()): boolean {
     const silence = this.#silenceOf(node);
     return silence !== undefined && asOf - silence.since >= times.silentNodeMs;
   }
 
   /**
-   * The nodes that stopped responding so recently that finds and claims still count them.
+   * The nodes that stopped responding so recently that finds still count them.
    * @param lookupNodes The nodes that the replies to the caller's lookup have listed.
    */
   recentlySilentNodes(lookupNodes: readonly EncodedContact[] = []): readonly EncodedContact[] {

@@ -37,8 +37,6 @@ export interface PeerRecord {
   /** While this runs, lookups skip the node. */
   quarantine?: QuarantineEntry | undefined;
   loss?: Loss | undefined;
-  /** When the node last responded after a loss. */
-  returnedAt?: number | undefined;
 }
 
 export const MAX_PEER_RECORDS = limits.silentHosts + limits.quarantined;

@@ -85,7 +85,7 @@ function keyOfTarget(target: Target): Key {
  * respond. If `approachMs` is given and runs out, returns the nodes found so far.
  * @throws as `sendToClosestNodes`. A timeout throws only without `approachMs`.
  */
-export async function findClosestNodes(
+async function findClosestNodes(
   lookupRunner: LookupRunner,
   target: Target,
   count: number,

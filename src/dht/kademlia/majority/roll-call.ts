@@ -1,9 +1,9 @@
-// The roll call of one search or ballot: which nodes near its key were listed, have answered, or have failed. Both take
-// their holders from such a list, and decide for themselves how many must answer. An announce only counts its responses
-// (`publish/acks.ts`), because it decides nothing in the name of a missing holder.
+// The roll call of one search: which nodes near its key were listed, have answered, or have failed. The search takes its
+// holders from this list, and decides how many must answer. An announce only counts its responses (`publish/acks.ts`),
+// because it decides nothing in the name of a missing holder.
 //
 // Invariant: a node that may be running, but has not answered, is `missing` and keeps its place among the holders, even if
-// it was skipped and never asked. So a more distant node cannot say "not found", or vote, in its place. It loses that place
+// it was skipped and never asked. So a more distant node cannot say "not found" in its place. It loses that place
 // only when it is gone, or has been silent for times.silentNodeMs.
 
 import { closestOf } from '../../../base/id/closest-list.js';
@@ -83,14 +83,11 @@ export class RollCall {
   }
 
   /** The closest of the nodes that have answered or are missing. */
-  holders(
-    isCandidate = (_node: EncodedContact) => true,
-    count = this.#deps.options.replicas,
-  ): EncodedContact[] {
+  holders(isCandidate = (_node: EncodedContact) => true): EncodedContact[] {
     return closestOf(
       this.#key,
       [...this.nodesThatAre('answered'), ...this.missing()].filter(isCandidate),
-      count,
+      this.#deps.options.replicas,
     );
   }
 
@@ -100,13 +97,11 @@ export class RollCall {
 
   /**
    * Whether each holder has just crashed or is missing, and one of them may still be running. Other nodes take the places of
-   * crashed holders at once, but only a survivor can pass the copy on. So a find must not report a miss then, and a ballot
-   * must not be granted.
+   * crashed holders at once, but only a survivor can pass the copy on. So a find must not report a miss then.
    *
    * This relies on our own records. A node that has started after the crash mistakes the replacements for the holders.
-   * @param dead The node at this contact's address is not waited for.
    */
-  areSurvivorsSilent(dead?: EncodedContact): boolean {
+  areSurvivorsSilent(): boolean {
     const { liveness, options } = this.#deps;
     const missing = this.missing();
     if (missing.length === 0) return false;
@@ -120,7 +115,6 @@ export class RollCall {
     );
     const holders = closestOf(this.#key, [...survivors, ...missing, ...crashed], options.replicas);
     const isHolder = (node: EncodedContact) => holders.some(({ id }) => id === node.id);
-    const isAwaited = (node: EncodedContact) => dead === undefined || !haveSameAddresses(node, dead);
-    return missing.filter(isAwaited).some(isHolder) && !survivors.some(isHolder);
+    return missing.some(isHolder) && !survivors.some(isHolder);
   }
 }

@@ -1,7 +1,6 @@
 // The nodes that have left the routing table without a goodbye. They may be behind a partition, so they are
 // probed until they answer again. A loss is part of the peer's record.
 
-import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Alarm } from '../../../base/runtime/alarms.js';
 import { jittered } from '../../../base/runtime/random.js';
@@ -47,13 +46,6 @@ export class LostNodes {
     return this.#newestFirst().map(({ contact }) => contact);
   }
 
-  /** The nodes that were lost, and have responded again at or after `time`. */
-  idsReturnedSince(time: number): ContactId[] {
-    return this.#records
-      .all()
-      .flatMap(({ node, returnedAt = -Infinity }) => (returnedAt >= time ? node.id : []));
-  }
-
   add(contact: EncodedContact): void {
     this.#records.open(contact, true).loss = {
       contact,
@@ -81,7 +73,6 @@ export class LostNodes {
   recordResponse(node: EncodedContact): void {
     if (!this.has(node)) return;
     this.forget(node);
-    this.#records.open(node).returnedAt = this.#deps.runtime.now();
     this.#deps.onNodeReturned(node);
     if (this.#hasProbedAllThisRound) return;
     this.#hasProbedAllThisRound = true;

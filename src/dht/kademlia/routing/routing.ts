@@ -106,7 +106,7 @@ export class Routing implements CheckedTable {
     return this.#table.size;
   }
 
-  get lostNodes(): Pick<LostNodes, 'has' | 'contacts' | 'idsReturnedSince'> {
+  get lostNodes(): Pick<LostNodes, 'has'> {
     return this.#lostNodes;
   }
 

@@ -6,7 +6,7 @@
 // Steps: the node first notifies its neighbours, to learn which of them are also closing. It then works in
 // passes. Each pass sends every copy to the nodes that are about to become its holders. If a receiver turns
 // out to be closing, gone or slow, the next pass uses the next closest node. That pass also includes newly
-// arrived copies. Throughout, this node marks its responses as `closing`, so that finds and claims do not
+// arrived copies. Throughout, this node marks its responses as `closing`, so that finds do not
 // rely on them.
 //
 // Invariant: once a pass has nothing to send, each copy is on `replicas` remaining nodes. The handoff stops

@@ -1,8 +1,8 @@
 // Handoff moves copies to new holders when nodes join and leave.
 //
 // Problem: the holders of an id are whichever nodes are closest to it, so they change with the group. A new
-// holder without the copy would report the id as not found, or grant it to a second owner. The host's next
-// scheduled republish can be 20 minutes away.
+// holder without the copy would report the id as not found. The host's next scheduled republish
+// can be 20 minutes away.
 //
 // Steps:
 // - A joining node fetches the copies that it should now hold from its neighbours (`share.ts`).
@@ -14,19 +14,19 @@
 // - A grow-only set also has elements whose hosts have left. Its merge travels with the copies (`handed-merges.ts`), and
 //   its holders compare their merges (`set-repair.ts`).
 //
-// Invariant: a node says "not found" or grants a claim only if it would have the id's copy. Otherwise it
-// marks its response as `unsure`, and finds and claims retry while most responses carry that mark.
+// Invariant: a node says "not found" only if it would have the id's copy. Otherwise it
+// marks its response as `unsure`, and finds retry while most responses carry that mark.
 //
 // Why it holds: a joining node is unsure until it has fetched its share, or at least the requested id. A
 // closing node is unsure from the start of its handoff. A received copy counts even before it is confirmed:
-// the receiver tells claims that the id is taken, and tells finds that it has an unconfirmed copy.
+// the receiver tells finds that it has an unconfirmed copy.
 //
 // When it does not hold:
-// - The node that replaces a crashed holder does not know that it lacks copies. Until they arrive, finds and
-//   claims depend on the surviving holders. If none survives, only a republish restores the copies.
+// - The node that replaces a crashed holder does not know that it lacks copies. Until they arrive, finds
+//   depend on the surviving holders. If none survives, only a republish restores the copies.
 // - A closing node runs out of time before it has sent everything.
 // - The former holders do not respond to a joining node for times.silentNodeMs.
-// - A full store has evicted the copy. That node does not vote on claims, but can still say "not found".
+// - A full store has evicted the copy. That node can still say "not found".
 
 import { Refusal } from '../../../../base/errors.js';
 import { closestOf } from '../../../../base/id/closest-list.js';
@@ -117,8 +117,6 @@ export class Handoff {
       alarms,
       heldBytes: options.heldBytes,
       isJoining: () => this.share.isFetching,
-      isStranger: (id) => this.#deps.routing.get(id) === undefined,
-      hasJustLeft: (host, at) => this.#deps.liveness.hasJustLeft(host, at),
       isWanted: (contact, isFromClosingNode) => this.#isWanted(contact, isFromClosingNode),
       onQueued: (id, isFromClosingNode) => this.#forwardUnconfirmed(id, isFromClosingNode),
       onPossibleMerge: (contact, from) => this.#takeMerge(contact, from),
@@ -334,7 +332,7 @@ export class Handoff {
 
   /**
    * Asks the node to drop all our registrations, even those for which it is no longer a holder. If it became a
-   * holder again, a leftover copy would make claims wait as if we had crashed.
+   * holder again, finds would get a leftover copy, as if we had crashed.
    */
   #withdrawAllFrom(node: EncodedContact): Promise<unknown> {
     return this.#deps.client.findNode(node, {

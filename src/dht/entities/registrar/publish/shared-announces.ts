@@ -1,4 +1,4 @@
-// Announces contacts whose holders are already known, because they have just voted on the contacts' claims. It needs no
+// Announces newly claimed contacts in a group whose nodes we all know, so the routing table has their holders. It needs no
 // lookup, and contacts that are announced together share one request to each holder.
 //
 // It handles only the usual case. If a holder refuses, is closing or knows of another holder, or if too few respond,

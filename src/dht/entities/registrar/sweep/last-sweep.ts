@@ -12,7 +12,7 @@ import { Sweep, type SweepDeps, type SweepTask } from './sweep.js';
 
 /**
  * A closing node finds its holders from a sample of its ids: this many per node in the network. The number is
- * generous, because a missed holder keeps our replicas, which delays the next claim of those ids.
+ * generous, because a missed holder keeps our replicas, and finds may still get them.
  */
 const IDS_PER_NODE = 64;
 
