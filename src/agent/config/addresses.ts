@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { endpoint, isLoopback, isWildcard } from '../../base/address/host.js';
 import type { DisgoverError } from '../../base/errors.js';
 import { parseAddress } from '../../dht/seed.js';
+import type { Seed } from '../../index.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import type { Findings } from './findings.js';
 import type { Settings } from './keys.js';
@@ -71,14 +72,14 @@ async function checkAvailable(listener: Listener): Promise<void> {
   await once(server.close(), 'close');
 }
 
-/** Finds mistakes in a valid list of seeds, such as duplicates or the node's own address. */
-export function checkSeeds(settings: Settings, findings: Findings): void {
+/** Finds mistakes in a valid list of seeds, such as duplicates or the node's own address. Keepers are seeds, too. */
+export function checkSeeds(settings: Settings, keepers: readonly Seed[], findings: Findings): void {
   const { listen = DEFAULT_LISTEN, advertise = [], seeds = [], expect } = settings;
   const addresses = seeds.filter((seed) => typeof seed === 'string');
   const twice = new Set(addresses.filter((seed, i) => addresses.indexOf(seed) !== i));
   const { name } = findings.placeOf('seeds');
   for (const seed of twice) findings.notes.push(`${name}: ${seed} is listed twice`);
-  if (isUnreachable(settings, addresses))
+  if (isUnreachable(settings, [...addresses, ...keepers.filter((keeper) => typeof keeper === 'string')]))
     findings.notes.push(
       `others cannot connect to 127.0.0.1: ${findings.setting('listen', '"tcp://OWN-ADDRESS:PORT"')} lets them`,
     );
@@ -88,7 +89,7 @@ export function checkSeeds(settings: Settings, findings: Findings): void {
     return own.some((one) => one.type === type && one.host === host && one.port === port);
   };
   const isAlone = addresses.length === seeds.length && addresses.length > 0 && addresses.every(isOwn);
-  if (!isAlone || expect === 1) return;
+  if (!isAlone || expect === 1 || keepers.length > 0) return;
   const advice = `name another node, or say with ${findings.setting('expect', '1')} that this one begins alone`;
   findings.refuse('seeds', 'SEED_IS_SELF', advice);
 }

@@ -79,7 +79,6 @@ async function optionsOf(
 ): Promise<AgentOptions> {
   const { settings } = read;
   const http = await httpOptions(settings, findings);
-  checkSeeds(settings, findings);
   const dataDir = settings.data_dir ?? defaultDataFolder(environment, http.port);
   if (dataDir !== undefined) await findings.try('data_dir', () => checkDataFolder(dataDir));
   const { control } = settings;
@@ -89,11 +88,13 @@ async function optionsOf(
     for (const name of ofControllers)
       if (settings[name] !== undefined && settings[name] !== false)
         findings.refuse(name, 'BAD_OPTION', 'only a controller takes this setting: add --control');
+  const node = await nodeOptions(settings, environment, findings);
+  checkSeeds(settings, typeof node.keepers === 'object' ? node.keepers : [], findings);
   return defined({
     ...declaredOptions('agent', settings),
     control: control === 'sqlite' ? `sqlite:${join(dataDir ?? '', 'control.db')}` : control,
     orders: declaredOptions('orders', settings),
-    node: await nodeOptions(settings, environment, findings),
+    node,
     http,
     dns: await dnsOptions(settings, findings),
     prefer: await findings.try('prefer', async () => preferIn(settings)),

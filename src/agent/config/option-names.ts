@@ -38,3 +38,11 @@ export function renameOptions(
   });
   return { text: renamed, keys };
 }
+
+/** Writes `maxLeaseMs` as `name`, and the leases in the text in seconds. */
+export function renameMaxLease(text: string, name: string): string {
+  const seconds = (ms: string) => `${Number.parseInt(ms, 10) / 1_000}s`;
+  return text
+    .replace(/(?<= maxLeaseMs(?::| of) )\d+|(?<= a lease of )\d+ ms/g, seconds)
+    .replace(/(?<= )maxLeaseMs\b/g, name);
+}

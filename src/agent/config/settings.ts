@@ -12,6 +12,7 @@ import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variable
 import { credentialPath, parsePairs, readValue, type Where } from './kinds.js';
 import { misplacedKeys } from './misplaced-keys.js';
 import { type Place, type Problem, textOfPlace } from './problem.js';
+import { quorumError } from './quorum.js';
 import { type PlacedService, readServices } from './services.js';
 import { parseToml } from './toml.js';
 import { linesOfToml } from './toml-lines.js';
@@ -43,7 +44,7 @@ export interface ReadSettings {
   readonly written: ReadonlyMap<KeyName, string>;
   readonly services: readonly PlacedService[];
   readonly problems: readonly Problem[];
-  /** Whether parts of a file were skipped because of errors, so that settings may be missing. */
+  /** Whether parts of the configuration were skipped because of errors, so that settings may be missing. */
   readonly isPartial: boolean;
   /** Advice for the user. It does not prevent the start. */
   readonly notes: readonly string[];
@@ -102,6 +103,7 @@ class Reader implements ReadSettings {
         const name = table + part;
         const isTable = keyNames.some((key) => key.startsWith(`${name}.`));
         if (Object.hasOwn(keys, name)) this.#takeFromFile(name as KeyName, value, placeOf, where);
+        else if (name === 'quorum') this.#refuseQuorum(quorumError(name), placeOf(name));
         else if (isTable && typeName(value) === 'object') visit(value as object, `${name}.`);
         else this.#report(isTable ? notATable(name) : unknownKey(name), placeOf(name));
       }
@@ -148,6 +150,8 @@ class Reader implements ReadSettings {
       this.#takeTexts(name, keys[name].form === 'one' ? [text] : listOf(name, text), { name: variable });
     }
     if (replaced.length > 0) this.notes.push(`in place of the file: ${replaced.join(', ')}`);
+    const name = 'DISGOVER_QUORUM';
+    if (environment[name]?.trim()) this.#refuseQuorum(quorumError(name), { name });
     this.#checkVariables(environment);
   }
 
@@ -212,6 +216,12 @@ class Reader implements ReadSettings {
     this.problems.push({ fault: isVariable ? new DisgoverError('BAD_ENV', detail) : fault, place });
   }
 
+  /** The other settings are not checked then, since that may create the data directory and the key. */
+  #refuseQuorum(fault: DisgoverError, place: Place): void {
+    this.problems.push({ fault, place });
+    this.isPartial = true;
+  }
+
   #checkVariables(environment: Environment): void {
     const known = [...keyNames.map(variableOf), ...otherVariables].map((name) => name.slice(PREFIX.length));
     for (const variable of Object.keys(environment)) {
@@ -268,7 +278,7 @@ function partsOf(
 
 /** Splits a variable with several values. */
 function listOf(name: KeyName, text: string): readonly string[] {
-  if (name === 'seeds') return urlsOfEnvironment({ DISGOVER_SEEDS: text });
+  if (name === 'seeds' || name === 'keepers') return urlsOfEnvironment({ DISGOVER_SEEDS: text });
   return text
     .split(',')
     .map((part) => part.trim())

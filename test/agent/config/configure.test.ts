@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,6 +36,23 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
   ['a key that there is not', 'seds = []', '1 UNKNOWN_OPTION: "seds" (did you mean "seeds")'],
   ['a key in other letters', '\nDataDir = "a"', '2 UNKNOWN_OPTION: "DataDir" (did you mean "data_dir")'],
   ['a key of another program', 'port = 80', '1 UNKNOWN_OPTION: "port" (did you mean "listen")'],
+  [
+    'a source as a keeper',
+    'keepers = "dnssrv://keepers.example"',
+    /^1 BAD_OPTION: keepers: give fixed addresses/,
+  ],
+  ["the library's keeper", 'keepers = "self"', /^1 BAD_OPTION: keepers: "self" is only for the library/],
+  ['a keeper without a port', 'keepers = "tcp://127.0.0.1"', /^1 BAD_\w+: keepers: /],
+  [
+    'a keeper twice',
+    'keepers = ["tcp://127.0.0.1:1", "127.0.0.1:1"]',
+    '1 BAD_OPTION: keepers: "127.0.0.1:1" is listed twice',
+  ],
+  [
+    'too many keepers',
+    `keepers = ${JSON.stringify(Array.from({ length: 8 }, (_, i) => `127.0.0.1:${i + 1}`))}`,
+    '1 BAD_OPTION: keepers: at most 7 nodes can be keepers, got 8',
+  ],
   ['a key that is like none', 'zzz = 1', '1 UNKNOWN_OPTION: "zzz"'],
   [
     'a key after the table of others',
@@ -338,14 +355,40 @@ describe('configure', () => {
     });
   }
 
-  it('gives the node the quorum of the key, or of the flag', async () => {
-    const toml = 'listen = "127.0.0.1:0"\nquorum = 3';
-    expect((await read(toml)).options.node).to.include({ quorum: 3 });
-    expect((await read(toml, { flags: { quorum: '2' } })).options.node).to.include({ quorum: 2 });
+  it('gives the node the keepers of the key, the variable or the flag', async () => {
+    const toml = 'keepers = ["tcp://127.0.0.1:1"]';
+    const environment = { DISGOVER_KEEPERS: 'tcp://127.0.0.1:2, 127.0.0.1:3 ws://127.0.0.1:4' };
+    const keepersWith = async (given: Parameters<typeof read>[1]) =>
+      (await read(toml, given)).options.node.keepers;
+    expect(await keepersWith({})).to.eql(['tcp://127.0.0.1:1']);
+    expect(await keepersWith({ environment })).to.eql([
+      'tcp://127.0.0.1:2',
+      '127.0.0.1:3',
+      'ws://127.0.0.1:4',
+    ]);
+    expect(await keepersWith({ environment, flags: { keepers: ['127.0.0.1:5'] } })).to.eql(['127.0.0.1:5']);
   });
 
-  it('refuses max_lease without a quorum', async () => {
-    await expectCode(read('listen = "127.0.0.1:0"\nmax_lease = "10s"'), 'ERR_BAD_OPTION');
+  it('takes an empty list of keepers for none, and max_lease without keepers', async () => {
+    const { node } = (await read('keepers = []\nmax_lease = "10s"')).options;
+    expect(node).to.include({ maxLeaseMs: 10_000 }).and.not.have.property('keepers');
+  });
+
+  it('lets a keeper have only itself as a seed', async () => {
+    const own = `"tcp://127.0.0.1:${await freePort()}"`;
+    const { options } = await read(
+      `listen = ${own}\nseeds = ${own}\nkeepers = [${own}, "127.0.0.1:1", "127.0.0.1:2"]`,
+    );
+    expect(options.node.keepers).to.have.lengthOf(3);
+  });
+
+  it('refuses quorum with the setting to write, and creates neither the data directory nor the key', async () => {
+    const toml = 'data_dir = "untouched"\nkey_file = "untouched.key"\n';
+    const [ofKey] = await mistakes(read(`${toml}quorum = 3`));
+    expect(ofKey).to.match(/^3 BAD_OPTION: quorum is gone.* keepers = \["tcp:/);
+    const [ofVariable] = await mistakes(read(toml, { environment: { DISGOVER_QUORUM: '3' } }));
+    expect(ofVariable).to.match(/^BAD_ENV: DISGOVER_QUORUM is gone.* DISGOVER_KEEPERS=tcp:/);
+    expect((await readdir(folder)).filter((name) => name.startsWith('untouched'))).to.eql([]);
   });
 
   it('reads a file as its users save it', async () => {
@@ -436,7 +479,7 @@ describe('configure', () => {
     };
     const toml = 'seeds = ["127.0.0.1:1", "127.0.0.1:1"]\nsecret_file = "secret"';
     const { notes, options } = await read(toml, { environment });
-    expect(notes.join('\n')).to.match(/^seeds: 127\.0\.0\.1:1 is listed twice\nKEY_FILE_PERMISSIONS: .*$/);
+    expect(notes.join('\n')).to.match(/^KEY_FILE_PERMISSIONS: .*\nseeds: 127\.0\.0\.1:1 is listed twice$/);
     expect(options.node.secret).to.have.lengthOf(1);
   });
 

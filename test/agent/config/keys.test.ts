@@ -35,7 +35,6 @@ const output = new Output({ isJson: false });
 /** Settings without which others are refused. */
 const prerequisites: Flags = {
   control: 'etcd://127.0.0.1:1',
-  quorum: '2',
   tags: ['zone=a', 'region=b'],
   'http.listen': '127.0.0.1:0',
   'http.cert_file': pem('server.crt'),
@@ -127,9 +126,8 @@ describe('the configuration key', () => {
         const value = Reflect.get(node, option.replace('node.', ''));
         expect(await optionsOfAgent({ [name]: sampleOf(name) })).to.have.deep.nested.property(option, value);
       });
-    const needed = name === 'max_lease' ? ['--quorum', '2'] : [];
-    if (commands !== undefined) itChanges('node', defineNode, ...needed);
-    if (commands === 'all') itChanges('find', defineFind, 'AAAA', '--seed', '127.0.0.1:1', ...needed);
+    if (commands !== undefined) itChanges('node', defineNode);
+    if (commands === 'all') itChanges('find', defineFind, 'AAAA', '--seed', '127.0.0.1:1');
   }
 
   for (const name of tlsKeys)
