@@ -1,7 +1,7 @@
-// The health of the agent: whether it has joined, why seeds fail, and its routing table.
+// The health of the agent: whether it has joined, why seeds fail, its keepers, and its routing table.
 
 import { useState } from 'preact/hooks';
-import type { BootstrapReport, Routing } from '../src/client/index.js';
+import type { BootstrapReport, KeeperStatus, Routing } from '../src/client/index.js';
 import { Fact } from './details.js';
 import type { Live } from './live.js';
 import { addressesOf, bytes, clock, counted, grouped, span, visible } from './text.js';
@@ -30,9 +30,13 @@ export function HealthView({ live }: { readonly live: Live }) {
     ]);
     setReport({ bootstrap, routing });
   });
+  // Apart from the report, because a keeper that does not respond delays this answer.
+  const [keepers, setKeepers] = useState<readonly KeeperStatus[]>([]);
+  usePolling(live, async (client, signal) => setKeepers(await client.keepers({ signal })));
   if (report === undefined) return <main class="health" />;
   const { bootstrap, routing } = report;
-  const { warnings } = routing.snapshot;
+  // The header of the page says if the agent is young.
+  const warnings = routing.snapshot.warnings.filter(({ condition }) => condition !== 'young');
   const { isOutside } = live;
   const [title, text] = isOutside ? notAdmitted : states[bootstrap.state];
   return (
@@ -43,6 +47,7 @@ export function HealthView({ live }: { readonly live: Live }) {
         {bootstrap.hint !== undefined && !isOutside && <p class="hint">{visible(bootstrap.hint)}</p>}
         <Seeds report={bootstrap} />
       </section>
+      {keepers.length > 0 && <Keepers keepers={keepers} />}
       {warnings.length > 0 && (
         <section>
           <h2>Warnings</h2>
@@ -93,6 +98,27 @@ function Seeds({ report: { seeds, sources } }: { readonly report: BootstrapRepor
         </ul>
       )}
     </>
+  );
+}
+
+function Keepers({ keepers }: { readonly keepers: readonly KeeperStatus[] }) {
+  const ready = keepers.filter(({ state }) => state === 'ready').length;
+  return (
+    <section>
+      <h2>Keepers</h2>
+      <p>
+        A new claim needs more than half of the keepers. Ready: {ready} of {keepers.length}.
+      </p>
+      <ul class="seeds" aria-label="Keepers">
+        {keepers.map(({ address, isOwn, state, why }) => (
+          <li key={address}>
+            <code>{visible(address)}</code> <span class={`keeper ${state}`}>{state}</span>{' '}
+            {isOwn && <small>this agent</small>}
+            {why !== undefined && <p>It {visible(why)}.</p>}
+          </li>
+        ))}
+      </ul>
+    </section>
   );
 }
 

@@ -38,6 +38,7 @@ export function Status({ live }: { readonly live: Live }) {
 const troubles: Readonly<Record<string, string>> = {
   waiting: 'This agent is not ready, and its lists may be incomplete.',
   'read-only': 'This agent cannot store, and refuses writes.',
+  young: 'This keeper does not count for new claims yet. Reads and writes work.',
 };
 
 function wordFor(connection: Connection): string {

@@ -25,6 +25,8 @@ export interface AgentDeps {
   readonly store: Store;
   /** The node's option, if it is given. */
   readonly maxSessions?: number | undefined;
+  /** Whether the node has a list of keepers. */
+  readonly hasKeepers: boolean;
   readonly dataDir: string | undefined;
   /** `undefined` without a data directory. */
   readonly diskSpace: () => DiskSpace | undefined;

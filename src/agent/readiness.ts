@@ -3,6 +3,7 @@
 import type { Cluster } from '../cluster/index.js';
 import { isLiving } from '../cluster/members/state.js';
 import { DisgoverError } from '../index.js';
+import { renameMaxLease } from './config/option-names.js';
 import type { AgentDeps } from './deps.js';
 import type { FirstList } from './first-list.js';
 import { type Refusals, whyNotAdmitted } from './refusals.js';
@@ -30,17 +31,14 @@ export function whyNoList({ cluster, refusals, firstList }: ReadinessDeps): Disg
 /**
  * Why the agent fails its readiness probes, if it does, with its `status` in `/v1/health`. A keeper fails
  * them while it does not count for new claims, so that a deploy waits. DNS, reads and writes work meanwhile.
+ * An agent that is no keeper claims nothing, so it does not wait for the keepers.
  */
 export function probeFailure({ cluster: { node }, store, whyNotReady }: ProbeDeps): ProbeFailure | undefined {
-  const reasons = node.readiness().reasons;
-  const errorOf = (name: string) => {
-    const message = reasons.find((reason) => reason.name === name)?.message;
-    return message && new DisgoverError('NOT_READY', message.replace(/maxLeaseMs: (\d+)/, 'max_lease: $1ms'));
-  };
+  const young = node.readiness().reasons.find(({ name }) => name === 'young');
   const errors = {
     waiting: whyNotReady(),
     'read-only': store.error,
-    young: errorOf('young'),
+    young: young && new DisgoverError('NOT_READY', renameMaxLease(young.message, 'max_lease')),
   };
   for (const [status, error] of Object.entries(errors)) if (error) return { status, error };
   return undefined;

@@ -4,6 +4,7 @@ import type { ContactArgument } from '../base/contracts/contact.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { isWholeId } from '../base/id/whole-id.js';
+import type { KeeperStatus } from '../base/keepers.js';
 import { checkOptions } from '../base/option-kinds.js';
 import type { Twin } from '../cluster/index.js';
 import type { Member } from '../cluster/member.js';
@@ -96,8 +97,8 @@ export interface Routing {
 
 export interface Health {
   /**
-   * `ok`; `waiting` while the agent lacks the list of its cluster; `read-only` while it cannot store; `young` while it does
-   * not count for new claims yet; `below-quorum` while it has `max_lease` and reaches too few nodes.
+   * `ok`; `waiting` while the agent lacks the list of its cluster; `read-only` while it cannot store; `young` while it is a
+   * keeper that does not count for new claims yet.
    */
   readonly status: string;
   /** The error that explains a status other than `ok`. */
@@ -349,6 +350,16 @@ export class AgentClient {
   async bootstrap(call: CallOptions = {}): Promise<BootstrapReport> {
     checkCallOptions('bootstrap', call);
     return this.#connection.json('bootstrap', { ...call, field: 'seeds' });
+  }
+
+  /** The state of the keepers, which decide who owns a name. Empty if the agent lacks the setting `keepers`. */
+  async keepers(call: CallOptions = {}): Promise<readonly KeeperStatus[]> {
+    checkCallOptions('keepers', call);
+    const body = await this.#connection.json<{ keepers: KeeperStatus[] }>('keepers', {
+      ...call,
+      field: 'keepers',
+    });
+    return body.keepers;
   }
 
   /** The routing table of the agent's node, and the size of each of its collections. */

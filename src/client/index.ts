@@ -3,6 +3,7 @@
 export type { Contact, ContactArgument, ContactInput } from '../base/contracts/contact.js';
 export { DisgoverError, type ErrorCode } from '../base/errors.js';
 export { type ContactId, type IdInput, idOf } from '../base/id/contact-id.js';
+export type { KeeperStatus } from '../base/keepers.js';
 export type { Office, Order } from '../cluster/control/orders.js';
 export type { ClusterChange } from '../cluster/list/changes.js';
 export type { Member } from '../cluster/member.js';

@@ -12,7 +12,8 @@ describe('inFlags', () => {
     ['BAD_OPTION: group must be a name', 'BAD_OPTION: --group must be a name'],
     ['DIAL_FAILED: see the option `advertise`', 'DIAL_FAILED: see --advertise'],
     ['KEY_FILE_UNREADABLE: "/etc/tls.key"', 'KEY_FILE_UNREADABLE: "/etc/tls.key"'],
-    ['QUORUM_MISMATCH: a peer has maxLeaseMs: 2500', 'QUORUM_MISMATCH: a peer has --max-lease: 2.5s'],
+    ['NOT_READY: it has run for maxLeaseMs: 2500', 'NOT_READY: it has run for --max-lease: 2.5s'],
+    ['refuse a lease of 9000 ms: raise maxLeaseMs of 2000', 'refuse a lease of 9s: raise --max-lease of 2s'],
     ['LINK_LOST: said by the peer', 'LINK_LOST: said by the peer'],
   ];
   for (const [message, told] of cases) {

@@ -3,6 +3,7 @@
 import { memberStates } from '../../cluster/member-states.js';
 import type { AgentDeps } from '../deps.js';
 import { failingCounts } from '../failing-counts.js';
+import { KEEPER_STATES, keepersOf } from '../keepers.js';
 import { whyMinority } from '../readiness.js';
 import { WARNING_KINDS, warningsOf } from '../warnings.js';
 
@@ -31,6 +32,10 @@ export function addNodeMetrics(deps: AgentDeps): void {
   );
   metrics.gauge('minority', '1 while the agent reaches less than half of the members that it knows.', () =>
     Number(whyMinority(cluster) !== undefined),
+  );
+  metrics.gauges('keepers', 'state', 'The keepers by state. /v1/keepers has their addresses.', async () =>
+    // A node that is closing asks nobody, but the other metrics still hold.
+    countEach(KEEPER_STATES, await keepersOf(deps).catch(() => []), ({ state }) => state),
   );
   metrics.gauge('store_writable', '0 while the agent cannot store.', () => Number(store.error === undefined));
   metrics.gauges('warnings', 'kind', 'Trouble that does no harm yet. /v1/health has the messages.', () =>

@@ -3,7 +3,8 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 
 /** Returns each value of a label once, with its number. */
-type ReadLabelled = () => Iterable<readonly [string, number]>;
+type ReadLabelled = () => Labelled | Promise<Labelled>;
+type Labelled = Iterable<readonly [string, number]>;
 
 export class ScrapedMetrics {
   protected readonly registry: Registry;
@@ -39,9 +40,10 @@ export class ScrapedMetrics {
       help,
       labelNames: label === undefined ? [] : [label],
       registers: [this.registry],
-      collect(this: Counter | Gauge) {
+      async collect(this: Counter | Gauge) {
+        const values = await read();
         this.reset();
-        for (const [value, count] of read()) this.inc(label === undefined ? {} : { [label]: value }, count);
+        for (const [value, count] of values) this.inc(label === undefined ? {} : { [label]: value }, count);
       },
     };
   }

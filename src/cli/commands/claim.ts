@@ -15,34 +15,32 @@ import { aborted, divertSignals } from '../interruption.js';
 import { checkProgram } from '../job/check-program.js';
 import { Job } from '../job/job.js';
 import { JobFailed } from '../output/failure.js';
-import { CLAIM_TTL_MS, claimAt, throwUnlessOwned } from '../requests/claim.js';
-import { askOnlyNetwork } from '../requests/question.js';
-import type { ClientFlags } from '../requests/temporary-node.js';
+import { askKeepers, CLAIM_TTL_MS, type ClaimFlags, claimAt, throwUnlessOwned } from '../requests/claim.js';
 
-interface Flags extends ClientFlags {
+interface Flags extends ClaimFlags {
   readonly data?: string;
   readonly lease?: number;
-  readonly maxLease?: number;
   readonly grace?: number;
   readonly wait: boolean;
 }
 
-/** The holders must keep the contact of a silent owner until its lease has expired. */
-const LEASES_IN_TTL = 3;
 /** How long children may run after the command has exited. The name is still owned meanwhile. */
 const LEFTOVER_MS = 5_000;
 
 const NOTES = `
 Run the same line on several machines. One runs the command, and the others wait.
 
-  disgover claim scheduler --seed tcp://10.0.0.7:6742 -- ./scheduler --verbose
+  export DISGOVER_KEEPERS=tcp://a:6742,tcp://b:6742,tcp://c:6742
+  disgover claim scheduler -- ./scheduler --verbose
+
+The keepers are agents or nodes that run with the same list. Without --keeper and
+DISGOVER_KEEPERS, the command looks for them among its seeds.
 
 Signals go to the command and its children. When they have exited, the name is
 released, and disgover exits with the command's exit code. If the name is lost,
 disgover kills them, and exits with 77. If disgover is killed, they are, too.
 
 In a systemd unit, set KillMode=mixed, or the command gets SIGTERM twice.
-Processes with the same key count as one owner, so never share a --key-file.
 `;
 
 export function define(command: Command, context: Context): void {
@@ -72,8 +70,10 @@ export function define(command: Command, context: Context): void {
   addGroupFlags(command)
     .addHelpText('after', NOTES)
     .action(async (name: string, [program, ...args]: [string, ...string[]], options: Flags) => {
-      const { data, lease, grace: graceMs = 0, wait, ...flags } = options;
-      const leaseMs = leaseOf(lease, flags.maxLease);
+      const { data, lease, grace: graceMs = 0, wait, ...others } = options;
+      const leaseMs = leaseOf(lease, others.maxLease);
+      // This node is never a keeper, so only the keepers limit its lease.
+      const flags = { ...others, ...(lease !== undefined && { maxLease: lease }) };
       const given = {
         id: idOf(name),
         data: data === undefined ? { hostname: hostname(), pid: process.pid } : await readJson(data),
@@ -81,8 +81,8 @@ export function define(command: Command, context: Context): void {
       await checkProgram(program);
       // These ask a command to reload or to rotate its logs, so they must not end a standby, or start its debugger.
       for (const name of ['SIGUSR1', 'SIGUSR2']) process.on(name, () => {});
-      const terms = { wait, leaseMs, ttlMs: Math.max(CLAIM_TTL_MS, LEASES_IN_TTL * leaseMs) };
-      await askOnlyNetwork('claim', flags, context, async (node, call) => {
+      const terms = { wait, leaseMs, ttlMs: CLAIM_TTL_MS };
+      await askKeepers('claim', flags, context, async (node, call) => {
         const claim = await claimAt(node, given, { ...terms, ...call }, flags, context);
         throwUnlessOwned(claim);
         const job = await Job.prepare();
@@ -117,7 +117,7 @@ function leaseOf(leaseMs: number | undefined, maxLeaseMs: number | undefined): n
 
 function parseLease(text: string): number {
   const ms = parseDuration(text);
-  const [least, most] = [limits.claimLeaseLeastMs, limits.registrationMs / LEASES_IN_TTL];
+  const [least, most] = [limits.claimLeaseLeastMs, limits.claimLeaseMostMs];
   if (ms >= least && ms <= most) return ms;
   throw new DisgoverError(
     'BAD_DURATION',

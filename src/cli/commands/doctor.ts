@@ -12,12 +12,14 @@ import type {
   BootstrapReport,
   Contact,
   Disgover,
+  KeeperStatus,
   SeedReport,
   SourceReport,
   Warning,
 } from '../../index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
+import { withKeepers } from '../input/keepers.js';
 import { addNodeFlags, type NodeFlags } from '../input/node-flags.js';
 import { bounded } from '../interruption.js';
 import { idText, transportText } from '../output/contact-text.js';
@@ -25,6 +27,7 @@ import { controlText } from '../output/control-text.js';
 import { exitCodeOfSeeds, exitCodes } from '../output/exit-codes.js';
 import { SeedsRefused } from '../output/failure.js';
 import { inFlags } from '../output/flag-names.js';
+import { keeperText } from '../output/keeper-text.js';
 import { askAgent, asksNetwork } from '../requests/question.js';
 import type { Call } from '../requests/temporary-node.js';
 
@@ -36,6 +39,7 @@ DISGOVER_SEEDS, the command tries to join by itself. It does not listen and
 registers nothing, so it can run beside the node.
 
 It reads each source, asks each seed, and prints the results and what to do.
+It also shows which keepers are ready, young, missing or in conflict.
 Exits with 0 if a seed accepts the node, or if a healthy agent has no other node
 to join; 77 if all seeds that fail refuse it, or if it waits for admission by a
 control plane, or for another process with its key; 76 if the seeds speak another
@@ -54,7 +58,7 @@ export function define(command: Command, context: Context): void {
     .addHelpText('after', NOTES)
     .action(async ({ cluster: _, ...flags }: Flags) => {
       const report = asksNetwork(flags)
-        ? await (await import('../requests/temporary-node.js')).withTemporaryNode(flags, context, examine)
+        ? await reportOfNode(withKeepers(flags), context)
         : await askAgent(flags, context, reportOfAgent);
       output.result(report, linesOf);
       if (report.health?.twin?.isFirst === false)
@@ -75,6 +79,8 @@ interface Examination extends BootstrapReport {
   readonly control: ControlState;
   /** Problems that cause no error, such as nodes with another arbiter. */
   readonly warnings: readonly Warning[];
+  /** Absent if there are none, or if they cannot be asked. */
+  readonly keepers?: readonly KeeperStatus[];
   /** Present if an agent was asked. */
   readonly health?: Health | undefined;
 }
@@ -88,18 +94,33 @@ function isLoneAgent({ state, health, seeds, sources }: Examination): boolean {
 
 /** The agent's report about itself. */
 async function reportOfAgent(agent: AgentClient, call: Call): Promise<Examination> {
-  const [report, { snapshot }, { state, cluster, cause }, health] = await Promise.all([
+  const [report, { snapshot }, { state, cluster, cause }, health, keepers] = await Promise.all([
     agent.bootstrap(call),
     agent.routing(call),
     agent.control(call),
-    // It rejects while the agent starts or ends.
+    // These reject while the agent starts or ends.
     agent.health(call).catch(() => undefined),
+    agent.keepers(call).catch(() => []),
   ]);
   const control = { state, ...(cluster !== undefined && { cluster }), ...(cause && { cause }) };
-  return { ...examination(report, control, snapshot.warnings), health };
+  return {
+    ...examination(report, control, snapshot.warnings),
+    health,
+    ...(keepers.length > 0 && { keepers }),
+  };
 }
 
-async function examine(node: Disgover, { signal, timeoutMs }: Call): Promise<Examination> {
+async function reportOfNode(flags: Flags, context: Context): Promise<Examination> {
+  const { withTemporaryNode } = await import('../requests/temporary-node.js');
+  return withTemporaryNode(flags, context, (node, call) => examine(node, call, flags.keeper !== undefined));
+}
+
+/** `isListGiven`: whether the node has the option `keepers`. */
+async function examine(
+  node: Disgover,
+  { signal, timeoutMs }: Call,
+  isListGiven: boolean,
+): Promise<Examination> {
   const passes = readPasses(node);
   const deadline = bounded(signal, timeoutMs, 'not all seeds have responded');
   try {
@@ -113,7 +134,12 @@ async function examine(node: Disgover, { signal, timeoutMs }: Call): Promise<Exa
   const explained = node.bootstrap.explain();
   const report = hasUntriedSeeds(explained) ? { ...explained, hint: UNTRIED_HINT } : explained;
   const control: ControlState = { state: passes.size === 0 ? 'none' : 'guest' };
-  return examination(report, control, [...node.snapshot().warnings, ...islandsOf(report, passes)]);
+  const warnings = [...node.snapshot().warnings, ...islandsOf(report, passes)];
+  // Keepers would refuse a node that no seed or control plane has let in.
+  const keepers = report.state === 'joined' && passes.size === 0 ? await node.keepers({ signal }) : [];
+  // If no keeper responds, the addresses may be mere seeds.
+  const hasKeepers = keepers.some(({ state }) => state !== 'missing') || (isListGiven && keepers.length > 0);
+  return { ...examination(report, control, warnings), ...(hasKeepers && { keepers }) };
 }
 
 function hasUntriedSeeds({ state, seeds, sources }: BootstrapReport): boolean {
@@ -142,13 +168,14 @@ function examination(
   control: ControlState,
   warnings: readonly Warning[],
 ): Examination {
-  // The report itself explains which seeds and sources fail, and why none accepts the node. The agent's health
-  // says if it is young.
+  // The report itself explains which seeds, sources and keepers fail, and why no seed accepts the node. The
+  // agent's health says if it is young.
   const others = warnings.filter(
     ({ code, condition }) =>
       code !== 'ERR_NO_NODES' &&
       condition !== 'seedFailing' &&
       condition !== 'sourceFailing' &&
+      condition !== 'keeperMissing' &&
       condition !== 'young',
   );
   const inWords = others.map((warning) => ({ ...warning, message: inFlags(warning.message) }));
@@ -181,7 +208,16 @@ function translated({ sources, seeds, ...report }: BootstrapReport): BootstrapRe
   };
 }
 
-function linesOf({ state, hint, control, sources, seeds, warnings, health }: Examination): string[] {
+function linesOf({
+  state,
+  hint,
+  control,
+  sources,
+  seeds,
+  keepers = [],
+  warnings,
+  health,
+}: Examination): string[] {
   // The second process refuses its seeds itself, so their errors say nothing about them.
   if (health?.twin?.isFirst === false) return twinLines(health.twin);
   return [
@@ -193,6 +229,7 @@ function linesOf({ state, hint, control, sources, seeds, warnings, health }: Exa
     ...(health?.message === undefined ? [] : [`agent ${health.status}: ${health.message}`]),
     ...sources.flatMap(sourceLines),
     ...seeds.flatMap(seedLines),
+    ...keepers.map(keeperText),
     ...(health?.disk === undefined ? [] : [diskLine(health.disk)]),
     ...[...warnings, ...(health?.warnings ?? [])].map(({ message }) => `warning ${message}`),
   ];

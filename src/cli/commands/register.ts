@@ -66,7 +66,7 @@ export function define(command: Command, context: Context): void {
     .option('--standby', 'be listed only while no registration at another agent is')
     .addOption(new Option('--detach', 'register without expiry and exit immediately').conflicts('ttl'))
     .addOption(
-      new Option('--claim', 'register only if no live host has the id; needs --seed').conflicts([
+      new Option('--claim', 'register only if no live host has the id; needs --keeper').conflicts([
         'service',
         'check',
         'standby',

@@ -3,6 +3,7 @@
 import { Findings } from '../../agent/config/findings.js';
 import { type GroupOptions, groupOptions } from '../../agent/config/group-options.js';
 import { flagOf } from '../../agent/config/keys.js';
+import { quorumError } from '../../agent/config/quorum.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { Output } from '../output/output.js';
 import { valuesOfKeys } from './flags.js';
@@ -14,6 +15,7 @@ export async function optionsOfFlags(
   output: Output,
   names = groupKeys,
 ): Promise<GroupOptions> {
+  if (process.env.DISGOVER_QUORUM?.trim()) throw quorumError('DISGOVER_QUORUM');
   const findings = new Findings(new Map(), flagOf);
   const options = await groupOptions(valuesOfKeys(flags, names), process.env, findings);
   for (const note of findings.notes) output.notice(note);

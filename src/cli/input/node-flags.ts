@@ -8,12 +8,13 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import type { ContactInput } from '../../index.js';
 import { keyFlag, listFlag, parseKey, seedFlag } from './flags.js';
 import { addGroupFlags } from './group-flags.js';
+import type { KeeperFlags } from './keepers.js';
 import { parseRegistration } from './registration.js';
 
 export const nodeKeys = keyNames.filter((name) => keys[name].commands === 'node');
 
 /** The object also has the flags of configuration keys, which `optionsOfFlags` reads. */
-export interface NodeFlags {
+export interface NodeFlags extends KeeperFlags {
   readonly listen?: readonly Endpoint[];
   readonly advertise?: readonly Endpoint[];
   readonly origin?: readonly string[];

@@ -21,7 +21,7 @@ export const exitCodes = Object.freeze({
   timeout: 75,
   /** The other side answers in another protocol, without TLS, or with a certificate that is not trusted. */
   protocol: 76,
-  /** The configuration of the agent is invalid. A restart does not help. */
+  /** The configuration of the agent is invalid, or a claim finds no keepers. A restart does not help. */
   configuration: 78,
   /** The group refuses the node, the agent refuses the token or the write, or etcd refuses the controller. */
   refused: 77,
@@ -106,6 +106,8 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'BAD_ADVERTISE',
     'BAD_ZONE',
     'SEED_IS_SELF',
+    'NO_KEEPERS',
+    'KEEPER_CONFLICT',
     'LIMIT_TOO_LOW',
     'LIMITS_INCONSISTENT',
     'BAD_TOKEN',

@@ -3,6 +3,7 @@
 import { constants } from 'node:os';
 import { CommanderError } from 'commander';
 import { ConfigurationError, textOfProblem } from '../../agent/config/problem.js';
+import { quorumError } from '../../agent/config/quorum.js';
 import { version } from '../../agent/version.js';
 import { DisgoverError, detailOf, type FaultCode, quote } from '../../base/errors.js';
 import { AgentError, TLS_CODES } from '../../client/agent-error.js';
@@ -174,6 +175,8 @@ function usageFailure({ code, exitCode, message }: CommanderError): Failure {
   const fault = usageCodes[code] ?? 'BAD_OPTION';
   // Commander gives only prose: `error: unknown command 'fnd'\n(Did you mean find?)`.
   const [, given] = /'(.*)'/s.exec(message) ?? [];
+  if (fault === 'UNKNOWN_FLAG' && /^--quorum(?:=|$)/.test(given ?? ''))
+    return { exitCode: exitCodes.usage, report: reportOf(quorumError('--quorum')) };
   const [, listed] = /\(Did you mean (?:one of )?(.*)\?\)$/.exec(message) ?? [];
   const similar = meantBy(fault, given) ?? listed;
   const what =

@@ -4,23 +4,43 @@ import { DisgoverError, detailOf } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { ClaimOptions, ClaimResult, Disgover, GivenContact } from '../../index.js';
 import type { Context } from '../context.js';
+import { withKeepers } from '../input/keepers.js';
 import { aborted } from '../interruption.js';
 import { contactLines, idText } from '../output/contact-text.js';
-import { type AskFlags, askOnlyNetwork } from './question.js';
+import { keeperText } from '../output/keeper-text.js';
+import { type AskFlags, askOnlyNetwork, asksNetwork } from './question.js';
 import type { Call } from './temporary-node.js';
 
+export interface ClaimFlags extends AskFlags {
+  /** The lease of the claim. */
+  readonly maxLease?: number;
+}
+
 export const CLAIM_TTL_MS = 30_000;
-/** A claim that takes this long says that it is waiting. */
+/** A claim that takes this long says that it is waiting, and which keepers are not ready. */
 const NOTICE_MS = 1_000;
 
-/** Owns the id until a signal arrives. @throws as `throwUnlessOwned`, `askOnlyNetwork` and `Disgover.claim`. */
+/** Runs a node that knows where to look for the keepers. @throws DisgoverError `ERR_BAD_OPTION`; as `askOnlyNetwork`. */
+export function askKeepers(
+  name: string,
+  given: AskFlags,
+  context: Context,
+  run: (node: Disgover, call: Call) => Promise<void>,
+): Promise<void> {
+  const flags = withKeepers(given);
+  if (asksNetwork(flags)) return askOnlyNetwork(name, flags, context, run);
+  const detail = `${name} needs keepers and no agent: --keeper tcp://HOST:PORT, or the variable DISGOVER_KEEPERS`;
+  throw new DisgoverError('BAD_OPTION', detail);
+}
+
+/** Owns the id until a signal arrives. @throws as `throwUnlessOwned`, `askKeepers` and `Disgover.claim`. */
 export function holdClaim(
   given: GivenContact,
   terms: ClaimOptions,
-  flags: AskFlags,
+  flags: ClaimFlags,
   context: Context,
 ): Promise<void> {
-  return askOnlyNetwork('--claim', flags, context, async (node, call) => {
+  return askKeepers('--claim', flags, context, async (node, call) => {
     const claim = await claimAt(node, given, { ...terms, ...call }, flags, context);
     const { isMine, contact, lost } = claim;
     const claimed = () => [`claimed ${idText(contact.id)}, until this command ends`];
@@ -35,13 +55,22 @@ export function claimAt(
   node: Disgover,
   given: GivenContact,
   { timeoutMs, ...terms }: ClaimOptions & Call,
-  { timeout }: AskFlags,
+  { timeout, maxLease = limits.claimLeaseMs }: ClaimFlags,
   { output }: Context,
 ): Promise<ClaimResult> {
   // A single attempt gets extra time, to wait for a silent owner.
-  const deadline = timeout !== undefined && { timeoutMs: timeoutMs + (terms.wait ? 0 : limits.claimLeaseMs) };
-  const notice = setTimeout(() => terms.wait && output.notice('waiting until the name is free'), NOTICE_MS);
-  return node.claim(given, { ...terms, ...deadline }).finally(() => clearTimeout(notice));
+  const deadline = timeout !== undefined && { timeoutMs: timeoutMs + (terms.wait ? 0 : maxLease) };
+  let isWaiting = true;
+  const explain = async () => {
+    output.notice('waiting until the name is free');
+    for (const keeper of await node.keepers().catch(() => []))
+      if (isWaiting && keeper.state !== 'ready') output.notice(keeperText(keeper));
+  };
+  const notice = setTimeout(() => terms.wait && explain(), NOTICE_MS);
+  return node.claim(given, { ...terms, ...deadline }).finally(() => {
+    isWaiting = false;
+    clearTimeout(notice);
+  });
 }
 
 /** @throws DisgoverError `ERR_HOSTED_ELSEWHERE` if the claim has not won, `ERR_SUPERSEDED` if it was lost since. */

@@ -8,6 +8,7 @@ import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { Disgover, DisgoverError } from '../../index.js';
 import type { Context } from '../context.js';
 import { optionsOfFlags } from '../input/group-options.js';
+import type { KeeperFlags } from '../input/keepers.js';
 import { seedsOption, seedTexts } from '../input/seeds.js';
 import { bounded } from '../interruption.js';
 import { exitCodeOfSeeds } from '../output/exit-codes.js';
@@ -16,7 +17,7 @@ import { inFlags } from '../output/flag-names.js';
 import { seedErrorLogger } from '../output/seed-errors.js';
 
 /** The object also has the flags of configuration keys, which `optionsOfFlags` reads. */
-export interface ClientFlags {
+export interface ClientFlags extends KeeperFlags {
   readonly seed?: readonly string[];
   readonly timeout?: number;
 }
@@ -28,18 +29,18 @@ export interface Call {
 }
 
 /** The warnings about the command's own input. */
-const SHOWN_WARNINGS: readonly FaultCode[] = ['KEEPER_CONFLICT', 'TLS_EXPIRING', 'TLS_EXPIRED'];
+const SHOWN_WARNINGS: readonly FaultCode[] = ['TLS_EXPIRING', 'TLS_EXPIRED'];
 
 const READ_ONLY =
   'this cluster has a control plane, and lets a command with --seed only read: register at an agent, or claim in another --group';
 
-/** @throws DisgoverError `ERR_MISSING_ARGUMENT` without seeds; otherwise as `withTemporaryNode`. */
+/** @throws DisgoverError `ERR_MISSING_ARGUMENT` without seeds and keepers; otherwise as `withTemporaryNode`. */
 export function askNetwork<Answer>(
   flags: ClientFlags,
   { output, interruption }: Context,
   ask: (node: Disgover, call: Call) => Promise<Answer>,
 ): Promise<Answer> {
-  if (seedTexts(flags.seed).length === 0)
+  if (seedTexts(flags.seed).length === 0 && flags.keeper === undefined)
     throw new DisgoverError('MISSING_ARGUMENT', '--seed tcp://HOST:PORT, or the variable DISGOVER_SEEDS');
   return withTemporaryNode(flags, { output, interruption }, ask);
 }

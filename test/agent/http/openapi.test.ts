@@ -52,6 +52,7 @@ const samples: readonly [request: string, body?: object][] = [
   ['POST /v1/members/forget'],
   ['GET /v1/routing'],
   ['GET /v1/bootstrap'],
+  ['GET /v1/keepers'],
   ['GET /v1/health'],
   ['GET /v1/live'],
   ['GET /v1/control'],

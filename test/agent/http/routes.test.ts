@@ -23,6 +23,7 @@ describe('HTTP interface', () => {
     ['GET /v1/services/other', { name: 'other', instances: [] }],
     ['GET /v1/routing', {}],
     ['GET /v1/bootstrap', { state: 'alone' }],
+    ['GET /v1/keepers', { keepers: [] }],
     ['GET /v1/health', { status: 'ok', contacts: 1 }],
   ];
   for (const [request, part] of cases) {

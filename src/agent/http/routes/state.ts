@@ -1,5 +1,6 @@
-// Routes that report the state of this agent: health, routing table, bootstrap. One reloads it.
+// Routes that report the state of this agent: health, routing table, bootstrap, keepers. One reloads it.
 
+import { KEEPER_STATES, keepersOf } from '../../keepers.js';
 import { probeFailure, whyMinority } from '../../readiness.js';
 import { version } from '../../version.js';
 import { warningsOf } from '../../warnings.js';
@@ -11,9 +12,9 @@ const joinState = { type: 'string', enum: ['joining', 'joined', 'alone', 'isolat
 const anyObject = { type: 'object' };
 
 const health = object({
-  status: { enum: ['ok', 'starting', 'closing', 'waiting', 'read-only', 'young', 'below-quorum'] },
+  status: { enum: ['ok', 'starting', 'closing', 'waiting', 'read-only', 'young'] },
   'code?': text,
-  'message?': { ...text, description: 'Why the agent is `waiting`, `read-only`, `young` or `below-quorum`.' },
+  'message?': { ...text, description: 'Why the agent is `waiting`, `read-only` or `young`.' },
   'warning?': {
     ...text,
     description: 'The agent serves, but reaches less than half of the members that it knows.',
@@ -41,6 +42,13 @@ const health = object({
   },
 });
 
+const keeper = object({
+  address: text,
+  isOwn: { type: 'boolean', description: 'Whether this agent is that keeper.' },
+  state: { type: 'string', enum: KEEPER_STATES },
+  'why?': { ...text, description: 'Why the keeper is not `ready`.' },
+});
+
 export const stateRoutes: readonly Route[] = [
   route('GET', '/v1/routing', {
     summary: 'The routing table of this node, and the size of each of its collections.',
@@ -63,13 +71,21 @@ export const stateRoutes: readonly Route[] = [
     ),
     run: (_call, { node }) => json(node.bootstrap.explain()),
   }),
+  route('GET', '/v1/keepers', {
+    summary: 'Asks the keepers, which decide who owns a name, for their state.',
+    answers: ok(
+      'The result of `node.keepers()`. The list is empty if the agent lacks the setting `keepers`.',
+      object({ keepers: listOf(keeper) }),
+    ),
+    run: async (_call, deps) => json({ keepers: await keepersOf(deps) }, { 'Cache-Control': 'no-store' }),
+  }),
   route('GET', '/v1/health', {
     summary: 'Whether this agent is ready.',
     answers: {
       200: { description: 'The agent is ready.', schema: health },
       503: {
         description:
-          'The agent is starting or stopping, does not know the list, cannot write its data, or does not count for claims.',
+          'The agent is starting or stopping, does not know the list, cannot write its data, or is a young keeper.',
         schema: health,
       },
     },

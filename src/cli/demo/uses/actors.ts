@@ -17,9 +17,10 @@ export async function showActors(stage: Stage): Promise<void> {
     'Three processes each get an item for the same cart, at the same moment. One starts the cart, and',
     'the others forward to it. Then it is killed. The next requests wait 5 seconds, for its lease.',
   );
-  const seed = await Disgover.start({ transport: tcp(), expect: 1 });
+  // The hosts find their keeper through their seed.
+  const keeper = await Disgover.start({ transport: tcp(), keepers: 'self' });
   const signal = AbortSignal.timeout(CHAPTER_MS);
-  const args = ['demo-host', transportText(seed.contact.transport)];
+  const args = ['demo-host', transportText(keeper.contact.transport)];
   const hosts = ['host-1', 'host-2', 'host-3'].map((name) => {
     const child = fork(process.argv[1] as string, args, { stdio: 'ignore' });
     const url = once(child, 'message', { signal }).then(([message]) => message as string);
@@ -58,10 +59,13 @@ export async function showActors(stage: Stage): Promise<void> {
       hosts.filter((host) => host !== owner),
       'a new cart',
     );
-    stage.explain('A real cart would load its items from your database. See docs/actors/guide.md.');
+    stage.explain(
+      'A keeper decides which host owns the cart. Here that is the demo; in production, you name three.',
+      'A real cart would load its items from your database. See docs/actors/guide.md.',
+    );
   } finally {
     const killed = hosts.filter(({ child }) => child.kill('SIGKILL'));
     await Promise.all(killed.map(({ child }) => once(child, 'exit')));
-    await seed.close();
+    await keeper.close();
   }
 }
