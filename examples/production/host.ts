@@ -32,6 +32,8 @@ export async function startHost(config: Config, logger: Logger, nodeOptions: Dis
     requireIdentity: true,
     keepers,
     maxLeaseMs,
+    // In a new group, the first hosts then wait for the keepers without a warning.
+    ...(keepers !== 'self' && !config.isClientOnly && { expect: keepers.length }),
     logger,
     metrics: nodeMetrics(registry),
     ...nodeOptions,

@@ -38,6 +38,21 @@ async function read(entryPoints: readonly string[], options: BuildOptions = {}) 
 /** An entry that only re-exports from the chunks has no source map. */
 const hasCode = (path: string) => readFileSync(join(folder, path), 'utf8').includes('(');
 
+function sourcesOf(path: string): string[] {
+  const map = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));
+  return map.sources.map((source: string) => join(path, '..', source));
+}
+
+/** The parts that listen or claim are imported dynamically. */
+async function loadedToJoin(): Promise<string[]> {
+  const { inputs } = await read(joining);
+  const loaded = new Set(joining);
+  // The loop also visits the paths that it adds.
+  for (const path of loaded)
+    for (const one of inputs[path]?.imports ?? []) if (one.kind === 'import-statement') loaded.add(one.path);
+  return [...loaded];
+}
+
 describe('the bundle for browsers', () => {
   it('imports only its own modules, and never calls require', async () => {
     const { inputs } = await read(all);
@@ -57,24 +72,19 @@ describe('the bundle for browsers', () => {
 
   it('has each source file once across the entry points of a node', async () => {
     const { inputs } = await read(all.filter((name) => name !== 'client.js'));
-    const sources = Object.keys(inputs)
-      .filter(hasCode)
-      .flatMap((path): string[] => {
-        const map = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));
-        return map.sources.map((source: string) => join(path, '..', source));
-      });
+    const sources = Object.keys(inputs).filter(hasCode).flatMap(sourcesOf);
     expect(sources.filter((source) => source.endsWith('src/base/errors.ts'))).to.have.lengthOf(1);
     expect(sources.filter((source, i) => sources.indexOf(source) < i)).to.deep.equal([]);
   });
 
+  it('leaves claims out of what a page loads to join', async () => {
+    const sources = (await loadedToJoin()).filter(hasCode).flatMap(sourcesOf);
+    expect(sources.filter((source) => source.endsWith('src/node/disgover.ts'))).to.have.lengthOf(1);
+    expect(sources.filter((source) => source.includes('features/claim/'))).to.deep.equal([]);
+  });
+
   it(`is at most ${MAX_GZIPPED} KiB for a page that joins over WebSocket`, async () => {
-    const { inputs } = await read(joining);
-    // The parts of a listening node are imported dynamically. The loop also visits the paths that it adds.
-    const loaded = new Set(joining);
-    for (const path of loaded)
-      for (const one of inputs[path]?.imports ?? [])
-        if (one.kind === 'import-statement') loaded.add(one.path);
-    const paths = [...loaded];
+    const paths = await loadedToJoin();
     const sizes = paths.map((path) => gzipSync(readFileSync(join(folder, path)), { level: 9 }).length);
     const kibibytes = sizes.reduce((sum, size) => sum + size, 0) / 1_024;
     const figures = paths.map((path, i) => `${path} ${sizes[i]} B`).join(', ');

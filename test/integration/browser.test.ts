@@ -15,6 +15,7 @@ import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
 import { launchChromium } from '../support/chromium.js';
 import { serveFiles } from '../support/file-server.js';
+import { freePort } from '../support/free-port.js';
 import { needs } from '../support/needs.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -292,17 +293,30 @@ describe('a page in a browser', () => {
   });
 
   context('beside another page', () => {
-    it('wins a claim alone, and the other page sees it close', async () => {
+    it('wins a claim through keepers alone, and the other page takes over when it closes', async () => {
+      const ports = [await freePort(), await freePort(), await freePort()];
+      const keepers = ports.map((port) => `ws://127.0.0.1:${port}`);
+      await Promise.all(
+        ports.map((port) =>
+          start({ transport: ws({ port, origins: [pages.origin] }), group: 'kept', keepers }),
+        ),
+      );
       const both = await Promise.all([1, 2].map(() => open('/examples/browser/plain.html', '')));
       const inBoth = (body: string) =>
         Promise.all(both.map((page, i) => page.evaluate(`(async (i) => { ${body} })(${i})`)));
       await inBoth(`
         const { Disgover } = await import('/dist/browser/index.js');
         const { ws } = await import('/dist/browser/transports/ws.js');
-        window.node = await Disgover.start({ transport: ws(), seeds: ['${seed}'] });`);
+        window.node = await Disgover.start({ transport: ws(), group: 'kept', seeds: ['${keepers[0]}'] });`);
+      const countScripts = () =>
+        inBoth(
+          "return performance.getEntriesByType('resource').filter(({ name }) => name.endsWith('.js')).length;",
+        );
+      const [atStart] = await countScripts();
       const results = await inBoth(`
-        const { isMine, contact } = await node.claim({ name: 'leader', data: i });
+        const { isMine, contact } = await node.claim({ name: 'leader', data: i }, { timeoutMs: 60_000 });
         return [isMine, contact.data];`);
+      expect((await countScripts())[0], 'the first claim loads its code').to.be.above(atStart as number);
       const winner = (results[0] as number[])[1] as number;
       expect(results).to.deep.equal([0, 1].map((i) => [i === winner, winner]));
       const other = both[1 - winner] as Page;
@@ -311,6 +325,8 @@ describe('a page in a browser', () => {
       expect(await other.evaluate(next)).to.equal(winner);
       await both[winner]?.close();
       expect(await other.evaluate(next)).to.equal(null);
+      const takeOver = "node.claim({ name: 'leader' }, { wait: true }).then((claim) => claim.stillOwns())";
+      expect(await other.evaluate(takeOver)).to.equal(true);
     });
   });
 

@@ -24,9 +24,7 @@ describe('the chat example in Chromium', () => {
       await page.getByRole('button').click();
     };
     try {
-      const first = await processes.startNode('chat/host');
-      const second = await processes.startNode('chat/host', first.address);
-      const third = await processes.startNode('chat/host', first.address);
+      const [first, second, third] = await processes.startKeepers('chat/host');
       const [ada, grace] = [await browser.newPage(), await browser.newPage()];
       for (const [page, host] of [
         [ada, first],
@@ -51,6 +49,8 @@ describe('the chat example in Chromium', () => {
         'Still here',
       ]);
 
+      // Two keepers must run, so the first one comes back.
+      await processes.startNode('chat/host', new URL(first.address).port);
       next.child.kill('SIGKILL');
       await ada.goto(last.url as string);
       await runsAt(ada, last);

@@ -4,7 +4,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { type ExampleProcess, ExampleProcesses } from '../support/example-processes.js';
+import { type ExampleNode, type ExampleProcess, ExampleProcesses } from '../support/example-processes.js';
 import { until } from '../support/until.js';
 
 const isOfOffice = (line: string) => line.startsWith('speaks for');
@@ -64,16 +64,16 @@ describe('the examples with several processes', () => {
   });
 
   it('have virtual actors that start at one host, and at another one after a kill', async () => {
-    const first = await processes.startNode('actors/carts');
-    const others = await Promise.all([1, 2, 3].map(() => processes.startNode('actors/carts', first.address)));
-    const add = async ({ url }: typeof first) => (await fetch(`${url}/cart-42/apples`)).text();
+    const keepers = await processes.startKeepers('actors/carts');
+    const hosts = [...keepers, await processes.startNode('actors/carts')];
+    const add = async ({ url }: ExampleNode) => (await fetch(`${url}/cart-42/apples`)).text();
     const ownersOf = (answers: string[]) => [
       ...new Set(answers.map((text) => Number(/process (\d+)/.exec(text)?.[1]))),
     ];
-    const hosts = [first, ...others];
+    await add(keepers[0]);
     const owners = ownersOf(await Promise.all(hosts.map(add)));
-    expect(owners).to.have.length(1);
-    await kill(hosts.find(({ child }) => child.pid === owners[0]) as ExampleProcess);
+    expect(owners).to.deep.equal([keepers[0].child.pid]);
+    await kill(keepers[0]);
     // A request at the moment of the kill may have reached the cart, and then fails.
     await sleep(1_000);
     const living = hosts.filter(({ child }) => !child.killed);

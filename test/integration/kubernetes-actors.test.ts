@@ -65,15 +65,15 @@ describe('the manifests of a group that scales', () => {
     expect(await shell(`kubectl get hpa --output=jsonpath=${target}`)).to.equal('Deployment/shop-host');
   });
 
-  it("run the manual's command for a listening node", () => {
+  it("run the manual's command for a keeper", () => {
     const withoutPlaces = (text: string) =>
       text.replace(/\S*(?:tcp:|secret)(?<!--secret)\S*/g, '').split(/\s+/);
-    const manual = sample('listening-node').replace('disgover agent', '').replaceAll('\\', '').trim();
+    const manual = sample('keeper-agent').replace('disgover agent', '').replaceAll('\\', '').trim();
     const manifest = containerOf(nodes).args?.join(' ').replaceAll('=', ' ') as string;
     expect(withoutPlaces(manifest)).to.deep.equal(withoutPlaces(manual));
   });
 
-  it('start all at once, serve an actor, and are not ready without a quorum', async function () {
+  it('start all at once, serve an actor, and survive the loss of a keeper', async function () {
     needs(this, 'namespaces', 'mount', 'ip', 'curl');
     await built();
     copyExample(join(server.folder, 'host'), readInRoot('examples/production/app.ts'), []);
@@ -100,11 +100,10 @@ describe('the manifests of a group that scales', () => {
       const visits = [await visit(3), await visit(4)].map((text) => JSON.parse(text ?? '{}').visits);
       expect(visits).to.deep.equal([1, 2]);
 
-      expect([await containers.stop(2), await containers.stop(1)]).to.deep.equal([0, 0]);
-      const departed = () => get(0, 'http://127.0.0.1:8642/v1/members?state=left');
-      await until(async () => JSON.parse((await departed()) ?? '{}').members?.length === 2);
-      await until(async () => !(await passes(0, 'readinessProbe')));
-      expect(await passes(0, 'livenessProbe')).to.equal(true);
+      expect(await containers.stop(2)).to.equal(0);
+      const other = await get(0, `http://${addressOf(4)}:8080/rooms/attic`);
+      expect(JSON.parse(other ?? '{}').visits).to.equal(1);
+      for (const i of [0, 1, 3, 4]) await until(() => passes(i, 'readinessProbe'));
     } finally {
       await containers.remove();
     }

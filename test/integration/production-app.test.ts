@@ -8,7 +8,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { Readiness } from 'disgover';
+import { Disgover, type Readiness } from 'disgover';
+import { tcp } from 'disgover/transports/tcp';
 import { WebSocket } from 'ws';
 import { type DatabaseServer, databases, startDatabase } from '../support/databases.js';
 import { freePort } from '../support/free-port.js';
@@ -25,7 +26,9 @@ const headersOf = (user: string) => ({ authorization: `Bearer ${tokenOf(user)}` 
 describe('the production example with another app.ts', () => {
   type Host = Awaited<ReturnType<typeof start>>;
   const children: ChildProcess[] = [];
-  const seeds: string[] = [];
+  /** It is never young, and takes any lease. */
+  let keeper: Disgover;
+  let keeperPort: number;
   let folder: string;
   let redis: DatabaseServer;
   let first: Host;
@@ -37,17 +40,13 @@ describe('the production example with another app.ts', () => {
       NODE_PORT: `${await freePort()}`,
       ADMIN_PORT: `${await freePort()}`,
     };
-    seeds.push(`tcp://127.0.0.1:${ports.NODE_PORT}`);
     const env = {
       ...ports,
       HOST_IP: '127.0.0.1',
       GROUP: 'chat',
       SECRET_FILE: 'secret',
-      SEEDS: seeds.join(),
-      HOSTS: '1',
-      QUORUM: '1',
+      KEEPERS: `tcp://127.0.0.1:${keeperPort}`,
       LEASE_MS: '120000', // outlasts the pauses of a busy machine
-      MAX_LEASE_MS: '0',
       SHUTDOWN_DELAY_MS: '0',
       DATABASE_URL: redis.url,
       DATABASE_TIMEOUT_MS: '60000',
@@ -86,7 +85,15 @@ describe('the production example with another app.ts', () => {
     redis = await startDatabase(databases.ioredis);
     folder = mkdtempSync(join(tmpdir(), 'disgover-app-'));
     copyExample(folder, readInRoot('examples/production/chat-app.ts'), ['ioredis', 'ws']);
-    writeFileSync(join(folder, 'secret'), randomBytes(32).toString('base64'), { mode: 0o600 });
+    const secret = randomBytes(32).toString('base64');
+    writeFileSync(join(folder, 'secret'), secret, { mode: 0o600 });
+    keeperPort = await freePort();
+    keeper = await Disgover.start({
+      transport: tcp({ port: keeperPort }),
+      keepers: 'self',
+      group: 'chat',
+      secret,
+    });
     first = await start();
     second = await start({ SHUTDOWN_DELAY_MS: '600000' });
     for (const host of [first, second])
@@ -94,6 +101,7 @@ describe('the production example with another app.ts', () => {
   });
   after(async () => {
     for (const child of children) child.kill('SIGKILL');
+    await keeper?.close();
     await redis?.kill();
     if (folder) rmSync(folder, { recursive: true });
   });

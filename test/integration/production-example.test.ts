@@ -29,7 +29,8 @@ const CONDITIONS_OF_STALLS = [
   'isolated',
   'undiallable',
   'peerUnresponsive',
-  'belowQuorum',
+  'keeperMissing',
+  'paused',
   'claimUndecided',
 ];
 
@@ -75,12 +76,11 @@ describe('the processes of the production example', () => {
       GROUP: 'shop',
       DATABASE_URL: '',
       SECRET_FILE: join(folder, 'secret'),
-      SEEDS: hosts
+      KEEPERS: hosts
         .slice(0, 3)
         .map(({ NODE_PORT }) => `tcp://127.0.0.1:${NODE_PORT}`)
         .join(),
-      LEASE_MS: '120000', // outlasts the pauses of a busy machine
-      MAX_LEASE_MS: '0', // or each new host would be young for as long
+      LEASE_MS: '15000', // outlasts most pauses of a busy machine, and each restarted keeper is young for as long
       SHUTDOWN_DELAY_MS: '0',
       NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(REPORTS_STALLS)}`,
     });

@@ -4,6 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { createInterface, type Interface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { freePort } from './free-port.js';
 import { ProcessGroup } from './processes/process-group.js';
 import { root } from './programs.js';
 
@@ -65,6 +66,14 @@ export class ExampleProcesses {
       });
       started.lines.once('close', () => reject(new Error(`${path} has ended without an address`)));
     });
+  }
+
+  /** Starts the three hosts of actors that are the keepers. */
+  async startKeepers(path: string): Promise<[ExampleNode, ExampleNode, ExampleNode]> {
+    const ports = [await freePort(), await freePort(), await freePort()] as const;
+    this.#env.KEEPERS = ports.map((port) => `tcp://127.0.0.1:${port}`).join();
+    const start = (port: number) => this.startNode(path, `${port}`);
+    return Promise.all([start(ports[0]), start(ports[1]), start(ports[2])]);
   }
 
   end(): Promise<void> {

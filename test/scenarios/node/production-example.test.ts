@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type BootstrapSource, Disgover } from 'disgover';
+import { Disgover } from 'disgover';
 import type { Actors } from 'disgover/actors';
 import { memory } from 'disgover/transports/memory';
 import { pino } from 'pino';
@@ -18,14 +18,17 @@ import { SimulatedGroup } from '../../support/simulated-group.js';
 type Host = BareHost & { readonly rooms: Actors<unknown> };
 
 const MINUTE = 60_000;
-const CLIENT_ONLY_HOSTS = 2;
 const SECRET = new Uint8Array(32).map((_, i) => i);
 const seedOf = (ip: string) => `memory://${ip}:6742`;
 const ipsOf = (count: number, subnet = 0) =>
   Array.from({ length: count }, (_, i) => `10.0.${subnet}.${i + 1}`);
-const ENV = { HOST_IP: '10.0.0.1', GROUP: 'shop', SECRET_FILE: 'unused', SEEDS: ipsOf(3).map(seedOf).join() };
-const LISTENING_IPS = ipsOf(3, 9);
-const CLIENT_ONLY = { LISTENING_NODES: '3', SEEDS: LISTENING_IPS.map(seedOf).join() };
+const ENV = {
+  HOST_IP: '10.0.0.1',
+  GROUP: 'shop',
+  SECRET_FILE: 'unused',
+  KEEPERS: ipsOf(3).map(seedOf).join(),
+};
+const AGENT_IPS = ipsOf(3, 9);
 
 /** The example's hosts in virtual time, with clients and a Prometheus. */
 class Deployment {
@@ -39,32 +42,33 @@ class Deployment {
   readonly targets = new Set<string>();
   readonly #env: NodeJS.ProcessEnv;
   readonly #isOfPods: boolean;
-  readonly #listening: Disgover[] = [];
+  readonly #size: number;
+  readonly #agents: Disgover[] = [];
   #isOver = false;
 
-  /** Pods find each other through a list like that of DNS, and the address of a deleted pod is silent. */
-  constructor(kind: 'machines' | 'pods', env: NodeJS.ProcessEnv = {}) {
-    this.#env = { ...ENV, ...env };
+  /** The first three machines are the keepers. Pods have three agents beside them, and the address of a deleted pod is silent. */
+  constructor(kind: 'machines' | 'pods', size: number, env: NodeJS.ProcessEnv = {}) {
     this.#isOfPods = kind === 'pods';
+    this.#env = { ...ENV, ...(this.#isOfPods && { KEEPERS: AGENT_IPS.map(seedOf).join() }), ...env };
+    this.#size = size;
   }
 
   /** Starts all hosts within a few seconds, and runs the story under traffic. */
   run(story: (ips: string[]) => Promise<void>): Promise<void> {
     const { runtime } = this;
-    const { hosts = CLIENT_ONLY_HOSTS, isClientOnly } = readConfig(this.#env);
-    const ips = ipsOf(hosts);
-    const listening = isClientOnly ? LISTENING_IPS : [];
+    const ips = ipsOf(this.#size);
+    const agents = this.#isOfPods ? AGENT_IPS : [];
     const whole = async () => {
       const loops = [this.#repeat(SCRAPE_MS, () => this.#scrape()), this.#repeat(1_000, () => this.#call())];
       try {
-        await Promise.all([...listening.map((ip) => this.#listen(ip)), ...ips.map((ip) => this.start(ip))]);
+        await Promise.all([...agents.map((ip) => this.#startAgent(ip)), ...ips.map((ip) => this.start(ip))]);
         await runtime.sleep(MINUTE);
         await story(ips);
       } finally {
         this.#isOver = true;
         await Promise.all(loops);
         await Promise.all([...this.hosts.keys()].map((ip) => this.stop(ip)));
-        await Promise.all(this.#listening.map((node) => node.close()));
+        await Promise.all(this.#agents.map((node) => node.close()));
       }
     };
     return runtime.run(whole, { maxMs: 120 * MINUTE });
@@ -83,7 +87,6 @@ class Deployment {
       // Over TCP, a client-only node would learn this network from its seeds.
       ...(config.isClientOnly && { dial: { allow: ['10.0.0.0/8'] } }),
       runtime: this.nodes.processOf(ip),
-      ...(this.#isOfPods && { seeds: [this.#podList()] }),
     });
     await startApp(host);
     this.hosts.set(ip, { ...host, rooms: host.kinds.get('room/') as Actors<unknown> });
@@ -107,25 +110,15 @@ class Deployment {
     return [...this.hosts.values()].filter((host) => host.readiness().isReady);
   }
 
-  async #listen(ip: string): Promise<void> {
-    const { group, seeds, quorum, maxLeaseMs, nodePort: port } = readConfig(this.#env);
+  async #startAgent(ip: string): Promise<void> {
+    const { group, keepers, maxLeaseMs, nodePort: port } = readConfig(this.#env);
     const node = await Disgover.start({
-      ...{ group, seeds, quorum, maxLeaseMs, secret: SECRET, requireIdentity: true },
+      ...{ group, keepers, maxLeaseMs, secret: SECRET, requireIdentity: true },
       transport: memory({ network: this.nodes.network, host: ip, port }),
       runtime: this.nodes.processOf(ip),
       logger: pino({ level: 'silent' }),
     });
-    this.#listening.push(node);
-  }
-
-  #podList(): BootstrapSource {
-    const { runtime, targets } = this;
-    return {
-      name: 'pods',
-      async *seeds(signal) {
-        for (; !signal.aborted; await runtime.sleep(30_000)) yield { seeds: [...targets].map(seedOf) };
-      },
-    };
+    this.#agents.push(node);
   }
 
   async #repeat(ms: number, step: () => Promise<void>): Promise<void> {
@@ -150,21 +143,9 @@ describe('the production example', () => {
     it('names a variable that is missing or malformed', () => {
       for (const name of Object.keys(ENV)) expect(() => readConfig({ ...ENV, [name]: '' })).to.throw(name);
       expect(() => readConfig({ ...ENV, LEASE_MS: '10s' })).to.throw('LEASE_MS');
+      expect(() => readConfig({ ...ENV, MAX_LEASE_MS: '0' })).to.throw('MAX_LEASE_MS');
+      expect(() => readConfig({ ...ENV, CLIENT_ONLY: 'yes' })).to.throw('CLIENT_ONLY');
       expect(() => readConfig({ ...ENV, TRUSTED_PROXIES: '10.0.1.0/' })).to.throw('TRUSTED_PROXIES');
-    });
-
-    it('takes a majority of the listening nodes as its quorum, and refuses less', () => {
-      const quorumOf = (env: NodeJS.ProcessEnv) => readConfig({ ...ENV, ...env }).quorum;
-      expect(['1', '3', '4', '5'].map((n) => quorumOf({ LISTENING_NODES: n }))).to.deep.equal([1, 2, 3, 3]);
-      expect(quorumOf({ LISTENING_NODES: '5', QUORUM: '4' })).to.equal(4);
-      for (const QUORUM of ['2', '6'])
-        expect(() => quorumOf({ LISTENING_NODES: '5', QUORUM })).to.throw('QUORUM');
-      for (const env of [
-        { LISTENING_NODES: '0' },
-        { LISTENING_NODES: 'yes' },
-        { LISTENING_NODES: '3', HOSTS: '3' },
-      ])
-        expect(() => quorumOf(env)).to.throw('LISTENING_NODES');
     });
 
     it('trusts only the listed proxies', () => {
@@ -175,21 +156,35 @@ describe('the production example', () => {
     });
   });
 
-  it('is not ready until a new host counts for claims', () => {
-    const group = new Deployment('machines');
+  it('is not ready until a restarted keeper counts for claims', () => {
+    const group = new Deployment('machines', 3);
     return group.run(async (ips) => {
-      const started = group.start('10.0.1.1');
+      await group.stop(ENV.HOST_IP);
+      const started = group.start(ENV.HOST_IP);
       await group.runtime.sleep(9_000);
-      expect(group.hosts.get('10.0.1.1')?.node.state).to.equal('joined');
-      expect(group.ready).to.have.length(ips.length);
+      expect(group.hosts.get(ENV.HOST_IP)?.node.state).to.equal('joined');
+      expect(group.ready).to.have.length(ips.length - 1);
       await started;
-      expect(group.ready).to.have.length(ips.length + 1);
+      expect(group.ready).to.have.length(ips.length);
     });
   });
 
+  for (const [i, ip] of ipsOf(3).entries())
+    it(`moves an actor when host ${i + 1} of three is cut off`, () => {
+      const group = new Deployment('machines', 3);
+      return group.run(async (ips) => {
+        const rest = ips.filter((other) => other !== ip);
+        const roomsAt = (at: string | undefined) => (group.hosts.get(at as string) as Host).rooms;
+        expect(await roomsAt(ip).locate('lobby')).to.include({ isMine: true });
+        group.nodes.cutOff([ip], { from: rest });
+        await group.runtime.sleep(45_000);
+        expect(roomsAt(ip).counters.active).to.equal(0);
+        expect(await roomsAt(rest[0]).locate('lobby')).to.include({ isMine: true });
+      });
+    });
+
   it('starts an actor without a wait on a single host for development', () => {
-    const env = { HOSTS: '1', QUORUM: '1', MAX_LEASE_MS: '0', SEEDS: seedOf(ENV.HOST_IP) };
-    const group = new Deployment('machines', env);
+    const group = new Deployment('machines', 1, { KEEPERS: 'self' });
     return group.run(async () => {
       await group.stop(ENV.HOST_IP);
       const started = group.start(ENV.HOST_IP);
@@ -202,7 +197,7 @@ describe('the production example', () => {
   });
 
   it('keeps one job and one of each actor while client-only hosts are added and removed', async () => {
-    const group = new Deployment('machines', CLIENT_ONLY);
+    const group = new Deployment('pods', 2, { CLIENT_ONLY: 'true' });
     const countOf = async (metric: string) => {
       const texts = await Promise.all(Array.from(group.hosts.values(), ({ registry }) => registry.metrics()));
       return texts.filter((text) => text.includes(metric)).length;
@@ -231,7 +226,7 @@ describe('the production example', () => {
     });
 
     it('neither warns nor alerts in a start, a calm hour, and a restart of each machine @slow', async () => {
-      const group = new Deployment('machines');
+      const group = new Deployment('machines', 5);
       await group.run(async (ips) => {
         await group.runtime.sleep(60 * MINUTE);
         for (const ip of ips) {
@@ -246,7 +241,7 @@ describe('the production example', () => {
     });
 
     it('neither warns nor alerts in a deploy that starts a pod while another one stops @slow', async () => {
-      const group = new Deployment('pods');
+      const group = new Deployment('pods', 5);
       await group.run(async (old) => {
         let stopped: Promise<void> | undefined;
         for (const [i, ip] of ipsOf(old.length, 1).entries()) {
@@ -261,46 +256,23 @@ describe('the production example', () => {
       group.scrapes.expectAlerts([]);
     });
 
-    it('alerts and is not ready below its quorum, and recovers @slow', async () => {
-      const group = new Deployment('machines');
+    it('alerts while most keepers are cut off, and recovers @slow', async () => {
+      const group = new Deployment('pods', 3, { CLIENT_ONLY: 'true' });
       await group.run(async (ips) => {
-        const heal = group.nodes.cutOff(ips.slice(0, 2), { from: ips.slice(2) });
-        await group.runtime.sleep(4 * MINUTE);
-        expect(group.ready).to.have.length(0);
+        const heal = group.nodes.cutOff(AGENT_IPS.slice(0, 2), { from: [...ips, ...AGENT_IPS.slice(2)] });
+        await group.runtime.sleep(5 * MINUTE);
+        expect(group.ready.filter(({ rooms }) => rooms.counters.active > 0)).to.deep.equal([]);
         heal();
         await group.runtime.sleep(MINUTE);
-        expect(group.ready).to.have.length(ips.length);
+        expect(await group.ready[0]?.rooms.locate('lobby')).to.include({ isMine: true });
       });
       group.scrapes.expectAlerts([
         'DisgoverActorsStuck',
         'DisgoverFailover',
-        'DisgoverHostCutOff',
         'DisgoverJobNotRunning',
+        'DisgoverKeeperDown',
+        'DisgoverTooFewKeepers',
       ]);
     });
-  });
-
-  describe('with the sizes that the manual advises', () => {
-    const rows = [...readInRoot('docs/actors/ownership.md').matchAll(/^\| (\d) \| (\d) \| (\d) \| (\d)/gm)];
-
-    it('has a quorum above half of the peak', () => {
-      expect(rows).not.to.have.length(0);
-      for (const [, hosts, extra, quorum] of rows)
-        expect(2 * Number(quorum)).to.be.above(Number(hosts) + Number(extra));
-    });
-
-    for (const [, HOSTS, , QUORUM, failures] of rows)
-      it(`runs each actor once after ${failures} of ${HOSTS} hosts are cut off @slow`, async () => {
-        const group = new Deployment('machines', { HOSTS, QUORUM });
-        await group.run(async (ips) => {
-          const [cut, rest] = [ips.slice(0, Number(failures)), ips.slice(Number(failures))];
-          const roomsAt = ([ip]: string[]) => (group.hosts.get(ip as string) as Host).rooms;
-          expect(await roomsAt(cut).locate('lobby')).to.include({ isMine: true });
-          group.nodes.cutOff(cut, { from: rest });
-          await group.runtime.sleep(45_000);
-          expect(roomsAt(cut).counters.active).to.equal(0);
-          expect(await roomsAt(rest).locate('lobby')).to.include({ isMine: true });
-        });
-      });
   });
 });
