@@ -4,14 +4,7 @@ import { times } from '../../src/dht/times.js';
 
 describe('the times on which nodes rely', () => {
   const relations: [fact: string, shorter: number, longer: number][] = [
-    ['a holder forgets a silence before a claim takes it for death', times.silentHostMs, limits.claimDeadMs],
-    ['a claim probes a host several times', 4 * times.probeMs, limits.claimDeadMs],
-    [
-      'a claim outlasts the start of a new process',
-      times.restartGraceMs,
-      limits.claimDeadMs + limits.lookupMs,
-    ],
-    ['a take-over ends before a silent node stops counting', 2 * limits.claimDeadMs, times.silentNodeMs],
+    ['a fresh find forgets a silence sooner than others', times.minSilentHostMs, times.silentHostMs],
     ['a node republishes before others have written it off', times.outageMs, times.silentNodeMs],
     ['a host repeats an announce while its copy is young', 2 * times.redeliveryMs, limits.cacheMs],
     ['silent nodes use up only a part of the time of `close`', 2 * times.closeSilenceMs, limits.closeMs],

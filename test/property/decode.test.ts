@@ -35,6 +35,14 @@ function check(frame: Uint8Array): Message | BadFrame {
     if (decoded.requestId !== undefined) expect(decoded.of).to.not.equal('other');
     return decoded;
   }
+  if (decoded.type === 'pong' && decoded.seating !== undefined) {
+    // A seat that is listed twice would count twice towards a majority.
+    const { seat, list } = decoded.seating;
+    expect(list)
+      .to.deep.equal([...new Set(list)].sort())
+      .and.include(seat);
+    expect(list.length).to.be.at.most(limits.keepers);
+  }
   const contacts = contactsOf(decoded);
   // What is kept is no longer than what came: lengths are never believed.
   expect(contacts.reduce((sum, { bytes }) => sum + bytes.length, 0)).to.be.at.most(frame.length);
@@ -104,12 +112,13 @@ describe('decode', () => {
     );
   });
 
-  it('returns the values in the parts about joining, closing and take-overs', () => {
+  it('returns the values in the parts about joining, closing and claimed contacts', () => {
     const partsOf = (each: object) => {
-      const { share, closing, announced, unsure, hasMore, takenOver, withdrewAll, resumes, untouchedMs } =
-        each as Partial<Omit<FindNode, 'type'> & Omit<Nodes, 'type'>>;
+      const { share, closing, announced, unsure, hasMore, withdrewAll } = each as Partial<
+        Omit<FindNode, 'type'> & Omit<Nodes, 'type'>
+      >;
       const leases = announced?.map(({ leaseMs }) => leaseMs);
-      return [share, closing, leases, unsure, hasMore, takenOver, withdrewAll, resumes, untouchedMs];
+      return [share, closing, leases, unsure, hasMore, withdrewAll];
     };
     fc.assert(
       fc.property(message, (each) => {
@@ -119,10 +128,11 @@ describe('decode', () => {
     );
   });
 
-  it('returns the values in the parts about pledges', () => {
+  it('returns the values in the parts about keepers', () => {
     const partsOf = (each: object) => {
-      const { quorum, maxLeaseMs } = each as Hello;
-      return [quorum, maxLeaseMs, (each as Ping).book, (each as Pong).pledged];
+      const { book, asksSeating, asksOwner } = each as Ping;
+      const { pledged, seating, isOwnerSilent } = each as Pong;
+      return [(each as Hello).isKeeper, book, asksSeating, asksOwner, pledged, seating, isOwnerSilent];
     };
     fc.assert(
       fc.property(message, (each) => {

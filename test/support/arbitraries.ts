@@ -132,9 +132,20 @@ const book = fc.record({
   added: tokens,
   removed: tokens,
 });
+const keeperState = {
+  matureMs: fc.integer({ min: 1 - 2 ** 31, max: 2 ** 31 - 1 }),
+  maxLeaseMs: u32,
+  isInConflict: fc.boolean(),
+};
+const seating = fc
+  .uniqueArray(text, { minLength: 1, maxLength: limits.keepers })
+  .chain((names) =>
+    fc.record({ ...keeperState, seat: fc.constantFrom(...names), list: fc.constant(names.toSorted()) }),
+  );
+const asksOwner = fc.constantFrom('keeper' as const, 'host' as const);
 const pledged = fc.record({
+  ...keeperState,
   edition: u48,
-  listenedMs: u32,
   countedMs: u32,
   isFull: fc.boolean(),
   refusedMs: u32,
@@ -152,15 +163,23 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       nonce: fc.uint8Array({ minLength: 16, maxLength: 16 }),
       group: fc.string({ maxLength: 21, unit: character }).filter((name) => Buffer.byteLength(name) <= 64),
       expectedId: idBytes,
-      quorum: fc.nat(255),
-      maxLeaseMs: u32,
+      isKeeper: flag,
       contact: encodedContact,
     },
     { requiredKeys: ['type', 'minVersion', 'maxVersion', 'nonce', 'group', 'contact'] },
   ),
   fc.record({ type: fc.constant('close' as const), code }),
   fc.record(
-    { type: fc.constant('ping' as const), requestId, id: idBytes, question, book, has },
+    {
+      type: fc.constant('ping' as const),
+      requestId,
+      id: idBytes,
+      question,
+      book,
+      asksSeating: flag,
+      asksOwner,
+      has,
+    },
     { requiredKeys: ['type', 'requestId', 'id'] },
   ),
   fc.record(
@@ -170,6 +189,8 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       contact: encodedContact,
       confirmation,
       pledged,
+      seating,
+      isOwnerSilent: flag,
       isSame: flag,
     },
     { requiredKeys: ['type', 'requestId'] },
@@ -186,7 +207,6 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       freshness,
       share,
       known: fc.array(fc.nat(2 ** 32 - 1), { maxLength: 30 }),
-      resumes: flag,
       has,
       closing: fc.record({ withdrawsAll: fc.boolean() }),
     },
@@ -203,13 +223,11 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       waited: flag,
       deferred: flag,
       declined: indexes,
-      takenOver: indexes,
       notHeld: indexes,
       same: fc.record({ place: fc.nat(255), ttlSeconds: u32, isConflict: fc.boolean() }),
       unsure: fc.constantFrom(...UNSURE),
       hasMore: flag,
       withdrewAll: flag,
-      untouchedMs: fc.nat(2 ** 32 - 1),
     },
     { requiredKeys: ['type', 'requestId', 'contacts', 'conflicts'] },
   ),

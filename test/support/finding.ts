@@ -64,7 +64,7 @@ export class Finding extends LookupNetwork {
         isAlone: options.expected === 1 && options.start.length === 0,
         reachesMajority: async () => false,
       },
-      handoff: { receiver: { unconfirmedCopiesOf: () => [] } as never, awaitPendingCopies: () => undefined },
+      handoff: { awaitPendingCopies: () => undefined },
       outOfReach: { isDivided: false, hasNodes: async () => false },
       roundTrip: { isLocal: false, deadlineMs: 500 },
       notices: { notifyLoser: async (loser) => void this.told.push(loser) },

@@ -44,7 +44,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
   const { hosted = nothing, answerAbout = () => ({}), passOn = nothing, findFor = unexpected } = given;
   const { throttle = nothing, refused = nothing, count = nothing, fault = unexpected } = given;
   return {
-    options: { k, replicas: k, runtime: { now: () => 0 } as never },
+    options: { k, replicas: k, keepers: undefined, runtime: { now: () => 0 } as never },
     self: { contact: own },
     alarms: { after: unexpected },
     arbitration: { largeSets: { abridge: (merge: unknown) => merge } as never, hasNoRoomFor: no },
@@ -54,7 +54,6 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
       contactToServe,
       awaitDialBack,
       withdrawAll: unexpected,
-      isTakenOver: no,
       hasDialBackFailed: no,
       isDialingBack: no,
     },
@@ -68,19 +67,16 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     contacts: { held: { hostCountOf: () => 1, isDeclined, isUnconfirmed: no } as never },
     registrar: { confirmsDigest: no, winners: { contactForPing: hosted } as never, answerAbout },
     relayService: {
-      hosts: { sessionOf: nothing, ping: passOn } as never,
+      hosts: { ping: passOn } as never,
       finds: { run: findFor } as never,
       hostsOffering: () => [],
     },
     pingListeners: new Map(),
-    indirectProbes: { probe: nothing },
-    claims: { ownerships: { onPinged: nothing } as never },
-    takeoverVotes: { onNodeJoining: nothing, onResuming: nothing },
-    reservations: { vote: unexpected },
+    claiming: undefined,
+    claimHooks: {},
     watchers: { add: unexpected, poll: unexpected },
     handoff: {
       whyUnsure: undefined,
-      fetchAhead: unexpected,
       awaitPendingCopies: nothing,
       settledNodesNear: unexpected,
       reconciler: { onNodeJoined: unexpected } as never,

@@ -29,16 +29,30 @@ describe('the parts about pledges', () => {
     expect(decode(encode({ type: 'ping', requestId: 1, id, book, extra }))).to.deep.include({ book });
   });
 
-  it('do not make a node young again after 2^32 ms', () => {
-    const after = (ms: number) => ({
+  it('do not make a keeper young again after 2^31 ms', () => {
+    const after = (matureMs: number, countedMs: number) => ({
+      matureMs,
+      maxLeaseMs: 5_000,
+      isInConflict: false,
       edition: 1,
-      listenedMs: ms,
-      countedMs: ms,
+      countedMs,
       isFull: false,
       refusedMs: 0,
       refused: [],
     });
-    const pong = decode(encode({ type: 'pong', requestId: 1, pledged: after(2 ** 32 + 5) }));
-    expect(pong).to.deep.include({ pledged: after(2 ** 32 - 1) });
+    for (const ms of [2 ** 32 + 5, Infinity]) {
+      const pong = decode(encode({ type: 'pong', requestId: 1, pledged: after(ms, ms) }));
+      expect(pong).to.deep.include({ pledged: after(2 ** 31 - 1, 2 ** 32 - 1) });
+    }
+  });
+
+  it('fit seven seats with the longest host names and paths into one frame', () => {
+    const list = [...'abcdefg'].map((letter) =>
+      JSON.stringify([
+        { type: 'ws', host: letter.repeat(253), port: 65_535, path: '/'.padEnd(128, 'p'), tls: true },
+      ]),
+    );
+    const seating = { matureMs: -1, maxLeaseMs: 5_000, isInConflict: true, seat: list[6] as string, list };
+    expect(decode(encode({ type: 'pong', requestId: 1, seating }))).to.deep.include({ seating });
   });
 });

@@ -13,6 +13,8 @@ import { decode } from '../../../src/base/wire/decode.js';
 import { encode } from '../../../src/base/wire/encode.js';
 import { canonicalJson, parseJson } from '../../../src/base/wire/json.js';
 import type { BadFrame, Message } from '../../../src/base/wire/messages.js';
+import { digestOf, seatNameOf, targetOfSeat } from '../../../src/dht/features/claim/seats/seat-names.js';
+import type { TransportInfo } from '../../../src/index.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import {
   bytesOfHex,
@@ -170,6 +172,22 @@ describe('vectors', () => {
         expect(passedOver).to.equal(unknownParts);
       });
     }
+  });
+
+  describe('seats', () => {
+    const { names, digests } = readVectors<{
+      names: { name: string; addresses: TransportInfo[]; seat: string }[];
+      digests: { seat: string; list: string[]; digest: string }[];
+    }>('seats');
+    for (const { name, addresses, seat } of names) {
+      it(`names the seat at ${name}, and gets the addresses back from the name`, () => {
+        expect(seatNameOf(addresses)).to.equal(seat);
+        expect([targetOfSeat(seat)].flat()).to.have.deep.members(addresses);
+      });
+    }
+    it('gives each seat of each list its digest', () => {
+      for (const { digest, ...post } of digests) expect(hexOf(digestOf(post)), post.seat).to.equal(digest);
+    });
   });
 
   describe('bad frames', () => {

@@ -106,10 +106,10 @@ describe('Contacts, with a set that has leases', () => {
       const node = new Node();
       const successor = encodedOf('successor', { transport: grace.contact.transport });
       for (const host of [ada, grace]) node.announce(host, [host.id]);
-      node.contacts.replicas.removeEndedWith(ada, successor);
+      node.contacts.replicas.removeEndedWith(ada);
       expect(node.answer).to.equal(grace.id);
       node.announce(successor, ['s']);
-      node.contacts.replicas.removeEndedWith(grace, successor);
+      node.contacts.replicas.removeEndedWith(grace);
       expect(node.answer).to.equal('s');
     });
 

@@ -4,11 +4,7 @@ import { idOf } from '../../../support/ids.js';
 import { SimulatedGroup, type StartOptions } from '../../../support/simulated-group.js';
 
 const secret = new Uint8Array(32).map((_, i) => 7 * i);
-const claim = (node: Disgover) =>
-  node.claim({ name: 'job' }).then(
-    ({ isMine }) => isMine,
-    ({ code }) => code,
-  );
+const find = (node: Disgover) => node.find({ name: 'job' }).catch(({ code }) => code);
 
 /** Two hosts that may run alone, and have each other as seeds. */
 async function startInTurn(nodes: SimulatedGroup, optionsOfFirst: StartOptions) {
@@ -26,11 +22,11 @@ describe('a new node that may run alone', () => {
     ID_MISMATCH: { id: idOf('second') },
   };
   for (const [code, options] of Object.entries(causes))
-    it(`claims nothing while its seed rejects it with ${code}, says why, and does not stop the seed`, () =>
+    it(`reports no miss while its seed rejects it with ${code}, says why, and does not stop the seed`, () =>
       new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
         const { first, second } = await startInTurn(nodes, options);
         expect([first.state, second.state]).to.deep.equal(['alone', 'isolated']);
-        expect([await claim(first), await claim(second)]).to.deep.equal([true, 'ERR_CLAIM_UNDECIDED']);
+        expect([await find(first), await find(second)]).to.deep.equal([undefined, 'ERR_NO_NODES']);
         const isolation = second.snapshot().warnings.find(({ condition }) => condition === 'isolated');
         expect(isolation?.message).to.include('does not run alone').and.include(code);
         expect(second.bootstrap.explain().hint).to.include('rejects it');
@@ -39,14 +35,15 @@ describe('a new node that may run alone', () => {
   it('runs alone beside a node of another group', () =>
     new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const { second } = await startInTurn(nodes, { group: 'other', secret });
-      expect(await claim(second)).to.equal(true);
+      expect([await find(second), second.state]).to.deep.equal([undefined, 'alone']);
     }));
 
   it('runs alone once the rejecting seed has exited', () =>
     new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const { first, second } = await startInTurn(nodes, { secret });
       await first.close();
-      expect(await claim(second)).to.equal(true);
+      await nodes.runtime.sleep(15_000);
+      expect([await find(second), second.state]).to.deep.equal([undefined, 'alone']);
     }));
 
   it('runs alone only after the rejecting seed has been silent for 30 s', () =>

@@ -74,7 +74,7 @@ describe('a seed with a host name', () => {
     new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
       const advice: boolean[] = [];
       for (const node of [await startReplica(nodes, A, () => [A]), await nodes.start(B)]) {
-        const error = await node.claim({ name: 'job' }).catch((thrown) => thrown);
+        const error = await node.find({ name: 'job' }).catch((thrown) => thrown);
         advice.push(
           [error, ...node.snapshot().warnings].some(({ message }) => message.includes('expect: 1')),
         );

@@ -62,27 +62,14 @@ describe('HandoffReceiver', () => {
     expect(held[0]?.ttlMs).to.be.closeTo(2_985_000, 2_000);
   });
 
-  const claims = hostedAt(host, 1).map((copy) => ({
-    ...copy,
-    origin: { stamp: 1, host: host.id, leaseMs: 5_000 },
-  }));
-
-  it('ignores a claim that arrives after the goodbye of its host', () => {
-    const { receiver } = world(() => SILENT, undefined, { hasJustLeft: (id: string) => id === host.id });
-    receiver.enqueue(claims);
-    expect(receiver.size).to.equal(0);
-  });
-
-  it('asks only a stranger about its claims at once while joining', () => {
-    const questions = [true, false].map((isStranger) => {
-      const { receiver, asked } = world(all, undefined, {
-        isJoining: () => true,
-        isStranger: () => isStranger,
-      });
-      receiver.enqueue(claims);
-      return asked.length;
-    });
-    expect(questions).to.deep.equal([1, 0]);
+  it('waits no longer for the silent host of a claimed contact, whatever its lease, than for any other', async () => {
+    const { runtime, receiver } = world(() => SILENT);
+    const [copy] = hostedAt(host, 1) as [HandedOver];
+    receiver.enqueue([{ ...copy, origin: { stamp: 1, host: host.id, leaseMs: 20 * MINUTE } }]);
+    await runtime.advance(MINUTE / 4);
+    expect(receiver.copiesStillAwaited(copy.contact.id)).to.have.length(1);
+    await runtime.advance(MINUTE / 2);
+    expect(receiver.copiesStillAwaited(copy.contact.id)).to.deep.equal([]);
   });
 
   it('gives up a host that never answers', async () => {

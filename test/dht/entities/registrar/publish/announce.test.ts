@@ -47,7 +47,6 @@ class Announced extends LookupNetwork {
       onBadAnswer: (_from, refusal) => this.refusals.push(refusal),
       onNotHeld: () => {},
       onRejected: () => {},
-      onReceipt: () => {},
       onVerdict: () => {},
       onUndecided: () => {},
       admission: undefined,

@@ -28,7 +28,6 @@ function announced() {
     holderCount: () => 4,
     onBadAnswer: () => {},
     admission: undefined,
-    onReceipt: () => {},
     onVerdict: () => {},
     onUndecided: () => {},
     onRejected: (own, code) => rejected.push([own.id, code]),
@@ -55,12 +54,6 @@ describe('Answers', () => {
     const { hear, notHeld } = announced();
     hear({ dialBackFailed: true });
     expect(notHeld).to.have.length(2);
-  });
-
-  it('rejects the contacts that a holder calls taken over, and ignores an index without one', () => {
-    const { b, hear, rejected } = announced();
-    hear({ takenOver: [1, 7] });
-    expect(rejected).to.deep.equal([[b.id, 'CLAIM_LOST']]);
   });
 
   it('tells the host of an outranked contact, unless that is this node', () => {
