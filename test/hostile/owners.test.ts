@@ -4,12 +4,13 @@ import { expect } from 'chai';
 import { type ClaimResult, Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from '../support/ids.js';
-import { RawListener, RawPeer } from '../support/raw-peer.js';
+import { RawListener, RawPeer, u16 } from '../support/raw-peer.js';
 import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const id = idOf('cart');
 const WITHDRAWS_ALL = [14, Buffer.from([1])] as const;
-/** Reserves the id, and calls the hosts of all its copies dead. */
+const CLAIMED = [15, u16(50)] as const;
+/** With this part, a claimant of 0.9.0 asks for votes, and calls the hosts of all copies dead. */
 const TAKES_OVER = [11, Buffer.from([4, ...Buffer.from(id, 'base64'), 0, ...Buffer.alloc(6, 0xff)])] as const;
 
 const start = (options?: Partial<DisgoverOptions>) =>
@@ -22,7 +23,7 @@ describe('a peer beside a living owner', () => {
   let address: { host: string; port: number };
 
   beforeEach(async () => {
-    holder = await start();
+    holder = await start({ keepers: 'self' });
     owner = await start({ seeds: [holder.contact] });
     address = holder.contact.transport as never;
     claim = await owner.claim({ id, data: 'owner', vectorClock: 5 });
@@ -58,13 +59,13 @@ describe('a peer beside a living owner', () => {
     await plain.close();
   });
 
-  it('cannot end the claim by telling a holder that it has taken the id over', async () => {
+  it('cannot end the claim or hide its contact by announcing a claimed contact of its own', async () => {
     const liar = await RawListener.listen();
     const contact = { id, data: 'liar', vectorClock: 0, transport: liar.contact.transport };
     liar.serve({ ping: (request) => (request.id === id ? contact : liar.contact) });
     const peer = await liar.dial(address);
     await peer.found({ target: { id: holder.id }, parts: [TAKES_OVER] });
-    await peer.found({ target: { id }, announced: [contact] });
+    await peer.found({ target: { id }, announced: [contact], parts: [CLAIMED] });
     await expectOwnerKeepsItsClaim(peer);
     await liar.close();
   });
