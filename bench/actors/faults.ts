@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Post } from '../../test/long-runs/actors/clients.js';
 import { failuresOf, secondsOf } from '../../test/long-runs/actors/figures.js';
-import { withProcesses } from '../../test/long-runs/actors/processes.js';
+import { withKeepers } from '../../test/long-runs/actors/processes.js';
 import { FIRST_HOSTS, type Host, Site } from '../../test/long-runs/actors/site.js';
 import { journalOf, runningIn } from '../../test/long-runs/owners/journal.js';
 import { machineTime } from '../../test/support/processes/machine-time.js';
@@ -17,9 +17,8 @@ const CUT_MS = 20_000;
 
 export function faults(parameters: Parameters): Promise<Figure[]> {
   const hosts = loopbackHosts(FIRST_HOSTS + parameters.kills);
-  const places = hosts.map((host) => ({ host }));
-  return withProcesses(places, async (processes, group) => {
-    const site = new Site(group, processes);
+  return withKeepers({ count: hosts.length, hasFirewall: true }, async (processes, group, keepers) => {
+    const site = new Site(group, processes, keepers);
     /** Each fault hits the oldest host, which has the most rooms. */
     const outage = async (fault: (victim: Host) => Promise<unknown>) => {
       const victim = site.serving[0] as Host;

@@ -2,7 +2,6 @@
 
 import { trafficFlags } from '../../test/long-runs/actors/flags.js';
 import {
-  choice,
   choices,
   file,
   flag,
@@ -27,9 +26,9 @@ export const flags = {
     'overload: the share of its quota that the traffic takes (default: 0.8 for a pause, 0.6 for kills)',
   ),
   'handler-ms': number(0, 1_000, 'overload: the CPU time of the handler for each POST', 5),
-  proved: flag('overload: the hosts have quorum and maxLeaseMs'),
-  baseline: choice(['redis', 'released', 'none'], 'overload: what else runs the same job', 'redis'),
-  released: text('a built clone of an earlier release, for overload, forwarding and starts'),
+  listening: flag('overload: the hosts listen, and are not client-only'),
+  alone: flag('overload: does not run the same job on Redis'),
+  released: text('forwarding: a built clone of an earlier release, which is measured too'),
   seed: seed(1),
   sizes: integers(1, 100, 'starts: hosts of a group', [1, 3, 20]),
   seeds: integer(1, 1_000, 'starts: runs of each healthy group', 100),

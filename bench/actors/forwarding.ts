@@ -33,9 +33,9 @@ export function forwarding({ released }: Parameters): Promise<Figure[]> {
   return released === undefined ? besideProxy() : besideRelease(releasedFolder('forwarding', released));
 }
 
-/** Makes a group of the two, in which the owner has all rooms. */
+/** Makes a group of the two, in which the owner has all rooms, and is the only keeper. */
 async function startPair(owner: RoomProcess, front: RoomProcess) {
-  await front.call('join', { seeds: [await owner.call('join', { seeds: [] })] });
+  await front.call('join', { seeds: [await owner.call('join', { expect: 1 })] });
   const [ownerUrl, frontUrl] = [await owner.call('host'), await front.call('host')];
   await measure(ownerUrl, owner, ROOMS);
   return { ownerUrl, frontUrl };

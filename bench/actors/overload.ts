@@ -1,20 +1,12 @@
 // Hosts on a CPU quota are overloaded by a pause or by kills, under traffic that does not slow down for them. The
-// same job on Redis runs at the same relative load, and on an earlier release with the same quota.
+// same job on Redis runs at the same relative load. Each keeper has the quota of a host, and so has the Redis server.
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Contact } from '../../src/index.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
-import {
-  pauseAll,
-  type RoomProcess,
-  releasedFolder,
-  root,
-  withProcesses,
-} from '../../test/long-runs/actors/processes.js';
-import type { GroupOptions } from '../../test/long-runs/actors/program.js';
+import { type RoomProcess, withKeepers, withProcesses } from '../../test/long-runs/actors/processes.js';
 import { limitProgram } from '../../test/long-runs/actors/quota.js';
 import { freePort } from '../../test/support/free-port.js';
 import type { ProcessGroup } from '../../test/support/processes/process-group.js';
@@ -23,6 +15,8 @@ import { inFlight } from '../../test/support/runs/in-flight.js';
 import type { Parameters } from './flags.js';
 
 const HOSTS = 5;
+/** The default. */
+const REPLICAS = 20;
 const WARM_UP_MS = 35_000;
 const WINDOW_MS = 5_000;
 const GIVE_UP_MS = 40_000;
@@ -30,20 +24,24 @@ const LONGEST_RECOVERY_MS = 180_000;
 const LATE_MS = 1_000;
 /** Service is full when this share of the POSTs succeeds without being late, in two windows in a row. */
 const FULL_SERVICE = 0.95;
+/** The gate for the failed and late POSTs of five kills, over those on Redis. */
+const MOST_OVER_REDIS = { clientOnly: 1.15, listening: 1.5 };
 
 interface Host {
   readonly process: RoomProcess;
   readonly url: string;
-  readonly contact?: Contact;
 }
-
-type StartHost = (process: RoomProcess, others: readonly Host[]) => Promise<Host>;
 
 const causes = {
   pause: {
     load: 0.8,
     title: 'a pause of 6 s',
-    play: pauseAll,
+    /** That is a second longer than a lease. */
+    async play(group: ProcessGroup, hosts: Host[]) {
+      const resumes = hosts.map(({ process }) => group.pause(process));
+      await sleep(6_000);
+      for (const resume of resumes) resume();
+    },
   },
   kills: {
     load: 0.6,
@@ -116,70 +114,77 @@ class Traffic {
 }
 
 interface Setup {
-  readonly startHost: StartHost;
-  /** The quota of each host, in cores. By default, the traffic takes the cause's `load` of it. */
-  readonly givenShare?: number;
-  /** Of the hosts' package. */
-  readonly folder?: string;
-  /** Gets the quota of one host. It is nearly idle before the fault, so its own load cannot set one. */
-  readonly server?: ChildProcess;
+  readonly group: ProcessGroup;
+  readonly processes: readonly RoomProcess[];
+  /** Resolves to the host's URL. */
+  startHost(process: RoomProcess): Promise<string>;
+  /** Gives the keepers or Redis the quota of a host. They are nearly idle before the fault, so their own load cannot set one. */
+  limitServers(share: number): unknown;
 }
 
-function measure(
+async function measure(
   parameters: Parameters,
   cause: Cause,
-  { startHost, givenShare, folder = root, server }: Setup,
+  { group, processes, startHost, limitServers }: Setup,
 ) {
-  return withProcesses(Array(2 * HOSTS).fill({ folder }), async (processes, group) => {
-    const [spare, hosts] = [[...processes], [] as Host[]];
-    const traffic = new Traffic(hosts);
-    const total = async (call: 'usedMs' | 'lostRooms') =>
-      (await Promise.all(hosts.map((host) => host.process.call(call)))).reduce((sum, one) => sum + one);
-    let share: number | undefined;
-    const addHost = async () => {
-      const process = spare.shift() as RoomProcess;
-      await process.call('setHandlerMs', parameters['handler-ms']);
-      const host = await startHost(process, hosts);
-      if (share !== undefined) await host.process.call('limit', share);
-      hosts.push(host);
+  const [spare, hosts] = [[...processes], [] as Host[]];
+  const traffic = new Traffic(hosts);
+  const total = async (call: 'usedMs' | 'lostRooms') =>
+    (await Promise.all(hosts.map((host) => host.process.call(call)))).reduce((sum, one) => sum + one);
+  let share: number | undefined;
+  const addHost = async () => {
+    const process = spare.shift() as RoomProcess;
+    await process.call('setHandlerMs', parameters['handler-ms']);
+    const url = await startHost(process);
+    if (share !== undefined) await process.call('limit', share);
+    hosts.push({ process, url });
+  };
+  try {
+    for (let i = 0; i < HOSTS; i++) await addHost();
+    let room = 0;
+    await inFlight(50, parameters.rooms, () => traffic.post(room++));
+    void traffic.run(parameters);
+    await sleep(WARM_UP_MS);
+    const before = await total('usedMs');
+    await sleep(2 * WINDOW_MS);
+    const load = parameters.load ?? cause.load;
+    share = ((await total('usedMs')) - before) / (2 * WINDOW_MS * HOSTS) / load;
+    await Promise.all([limitServers(share), ...hosts.map((host) => host.process.call('limit', share))]);
+    await sleep(WINDOW_MS);
+    traffic.late = 0;
+    await cause.play(group, hosts, addHost);
+    const recoveryMs = await traffic.recoveryMs(parameters);
+    const { failures, late } = traffic;
+    return {
+      share,
+      load,
+      recoveryMs,
+      failures: new Map(failures),
+      late,
+      lostRooms: await total('lostRooms'),
     };
-    try {
-      for (let i = 0; i < HOSTS; i++) await addHost();
-      let room = 0;
-      await inFlight(50, parameters.rooms, () => traffic.post(room++));
-      void traffic.run(parameters);
-      await sleep(WARM_UP_MS);
-      const before = await total('usedMs');
-      await sleep(2 * WINDOW_MS);
-      const usedShare = ((await total('usedMs')) - before) / (2 * WINDOW_MS * HOSTS);
-      share = givenShare ?? usedShare / (parameters.load ?? cause.load);
-      await Promise.all(hosts.map((host) => host.process.call('limit', share)));
-      if (server !== undefined) limitProgram(server, share);
-      await sleep(WINDOW_MS);
-      traffic.late = 0;
-      await cause.play(group, hosts, addHost);
-      const recoveryMs = await traffic.recoveryMs(parameters);
-      return {
-        share,
-        load: usedShare / share,
-        recoveryMs,
-        failures: new Map(traffic.failures),
-        late: traffic.late,
-        lostRooms: await total('lostRooms'),
-      };
-    } finally {
-      traffic.stop();
-    }
-  });
+  } finally {
+    traffic.stop();
+  }
 }
 
-const startWithDisgover =
-  (options: GroupOptions): StartHost =>
-  async (process, others) => {
-    const seeds = others.map(({ contact }) => contact as Contact);
-    const contact = await process.call('join', { seeds, replicas: 20, ...options });
-    return { process, contact, url: await process.call('host') };
-  };
+function measureWithKeepers(parameters: Parameters, cause: Cause) {
+  return withKeepers({ count: 2 * HOSTS, replicas: REPLICAS }, (processes, group, keepers) =>
+    measure(parameters, cause, {
+      group,
+      processes,
+      async startHost(process) {
+        await process.call('join', {
+          keepers: keepers.addresses,
+          replicas: REPLICAS,
+          isClientOnly: !parameters.listening,
+        });
+        return process.call('host');
+      },
+      limitServers: (share) => Promise.all(keepers.processes.map((keeper) => keeper.call('limit', share))),
+    }),
+  );
+}
 
 async function measureOnRedis(parameters: Parameters, cause: Cause) {
   const port = await freePort();
@@ -187,8 +192,14 @@ async function measureOnRedis(parameters: Parameters, cause: Cause) {
     stdio: 'ignore',
   });
   await once(redis, 'spawn');
-  const startHost: StartHost = async (process) => ({ process, url: await process.call('hostOnRedis', port) });
-  return measure(parameters, cause, { startHost, server: redis }).finally(() => redis.kill('SIGKILL'));
+  return withProcesses(2 * HOSTS, (processes, group) =>
+    measure(parameters, cause, {
+      group,
+      processes,
+      startHost: (process) => process.call('hostOnRedis', port),
+      limitServers: (share) => limitProgram(redis, share),
+    }),
+  ).finally(() => redis.kill('SIGKILL'));
 }
 
 const sumOf = (failures: ReadonlyMap<string, number>) =>
@@ -196,15 +207,11 @@ const sumOf = (failures: ReadonlyMap<string, number>) =>
 
 type Measured = Awaited<ReturnType<typeof measure>>;
 
-/** A pause must cost no room and no request. Kills must cost no more than with the earlier release, if that has run. */
-function figuresOf(
-  cause: Cause,
-  { share, load, recoveryMs, failures, late, lostRooms }: Measured,
-  released?: Measured,
-): Figure[] {
+/** A pause must cost no room and no request. */
+function figuresOf(cause: Cause, { share, load, recoveryMs, failures, late, lostRooms }: Measured): Figure[] {
   const isPause = cause === causes.pause;
   const [failed, refused] = [sumOf(failures), failures.get('503') ?? 0];
-  const longestMs = isPause ? 10_000 : (released?.recoveryMs ?? 90_000);
+  const longestMs = isPause ? 10_000 : 90_000;
   return [
     { name: `${cause.title} at ${Math.round(100 * load)} % load: quota`, value: share, unit: 'cores' },
     { name: '  full service after', value: recoveryMs / 1_000, unit: 's', most: longestMs / 1_000 },
@@ -218,7 +225,6 @@ function figuresOf(
       name: '  POSTs that failed or were late',
       value: failed + late,
       unit: '',
-      ...(released && { most: sumOf(released.failures) + released.late }),
     },
     { name: '  POSTs that failed', value: failed, unit: '' },
     ...Array.from(failures, ([status, value]) => ({
@@ -232,37 +238,30 @@ function figuresOf(
   ];
 }
 
-function figuresOfBaseline(title: string, baseline: Measured | undefined): Figure[] {
-  if (baseline === undefined) return [];
+function figuresOfRedis({ share, recoveryMs, failures, late }: Measured): Figure[] {
   return [
-    { name: `  ${title}: quota`, value: baseline.share, unit: 'cores' },
-    { name: `  ${title}: load`, value: baseline.load, unit: '' },
-    { name: `  ${title}: full service after`, value: baseline.recoveryMs / 1_000, unit: 's' },
-    { name: `  ${title}: POSTs that failed`, value: sumOf(baseline.failures), unit: '' },
-    { name: `  ${title}: POSTs that were late`, value: baseline.late, unit: '' },
+    { name: '  on Redis: quota', value: share, unit: 'cores' },
+    { name: '  on Redis: full service after', value: recoveryMs / 1_000, unit: 's' },
+    { name: '  on Redis: POSTs that failed', value: sumOf(failures), unit: '' },
+    { name: '  on Redis: POSTs that were late', value: late, unit: '' },
   ];
 }
 
 export async function overload(parameters: Parameters): Promise<Figure[]> {
-  const { baseline, proved } = parameters;
-  const level = proved ? { quorum: 3, maxLeaseMs: 5_000 } : {};
-  const old = baseline === 'released' ? releasedFolder('this baseline', parameters.released) : undefined;
+  const harmOf = ({ failures, late }: Measured) => sumOf(failures) + late;
+  const most = MOST_OVER_REDIS[parameters.listening ? 'listening' : 'clientOnly'];
   const figures: Figure[] = [];
   for (const cause of parameters.overloads.map((name) => causes[name])) {
-    const ours = await measure(parameters, cause, { startHost: startWithDisgover(level) });
-    const redis = baseline === 'redis' ? await measureOnRedis(parameters, cause) : undefined;
-    const released = old
-      ? await measure(parameters, cause, {
-          startHost: startWithDisgover(level),
-          givenShare: ours.share,
-          folder: old,
-        })
-      : undefined;
-    figures.push(
-      ...figuresOf(cause, ours, released),
-      ...figuresOfBaseline('on Redis', redis),
-      ...figuresOfBaseline('the release', released),
-    );
+    const ours = await measureWithKeepers(parameters, cause);
+    figures.push(...figuresOf(cause, ours));
+    if (parameters.alone) continue;
+    const redis = await measureOnRedis(parameters, cause);
+    figures.push(...figuresOfRedis(redis), {
+      name: '  failed and late POSTs, over those on Redis',
+      value: harmOf(ours) / harmOf(redis),
+      unit: '',
+      ...(cause === causes.kills && { most }),
+    });
   }
   return figures;
 }

@@ -1,50 +1,74 @@
-// The CPU time of a claim among 20 nodes, beside a create-if-absent transaction at three etcd servers.
-// It counts all that take part: this process with the nodes or the client, and the servers.
+// The CPU time of an actor's start among 20 nodes, beside a create-if-absent transaction at three etcd servers, and that of a
+// plain claim beside an earlier release. It counts all that take part: the nodes, or etcd's client and servers.
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuMsOf } from '../../test/support/processes/processor-time.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { inFlight } from '../../test/support/runs/in-flight.js';
 import { median } from '../../test/support/runs/stats.js';
 import { startEtcd } from '../lib/etcd.js';
-import { startNodes } from '../lib/nodes.js';
+import { type Cost, costOf, DATA } from '../steady/cost.js';
+import { startVersions, type Version } from '../steady/version.js';
+import type { Parameters } from './flags.js';
 
-const CALLS = 5_000;
-const IN_FLIGHT = 64;
-const ROUNDS = 3;
+const WARM_UP_ROUNDS = 2;
 
-export async function cost(): Promise<Figure[]> {
-  const [nodes, etcd] = [await startNodes(20, { replicas: 5 }), await startEtcd()];
-  await sleep(30_000); // until the upkeep of the new routing tables has ended
-  const data = { mailbox: 'http://127.0.0.1:9000/1' };
-  let next = 0;
-  const claimAt = (hosts: number) => async () => {
-    const result = await nodes[next % hosts]?.claim({ name: `cart-${next++}`, data });
-    if (!result?.isMine) throw new Error('a claim of a new name has lost');
-  };
-  const create = () => etcd.create(`cart-${next++}`, data);
-  const usOf = async (call: () => Promise<void>, pids: readonly number[]) => {
-    const cpuMs = () => pids.reduce((sum, pid) => sum + cpuMsOf(pid), cpuMsOf(process.pid));
-    const before = cpuMs();
-    await inFlight(IN_FLIGHT, CALLS, call);
-    return (1_000 * (cpuMs() - before)) / CALLS;
-  };
-  const rounds: (readonly [theirs: number, ofOne: number, ofAll: number])[] = [];
+type Measure = (width: number) => Promise<Cost>;
+type Side = readonly [name: string, measure: Measure];
+
+interface Ratio extends Pick<Figure, 'least' | 'most'> {
+  readonly of: Side;
+  readonly over: Side;
+  readonly width: number;
+}
+
+export async function cost({ calls, rounds, released }: Parameters): Promise<Figure[]> {
+  const servers = await startEtcd();
+  const versions = startVersions(released);
   try {
-    // The first round warms up.
-    for (let round = 0; round <= ROUNDS; round++)
-      rounds.push([await usOf(create, etcd.pids), await usOf(claimAt(1), []), await usOf(claimAt(20), [])]);
+    await Promise.all(versions.map((version) => version.command('start')));
+    const [ours, theirs] = versions as [Version, Version?];
+    let next = 0;
+    const create = () => servers.create(`cart-${next++}`, DATA);
+    const etcd: Side = ['etcd', (width) => costOf(width, calls, create, servers.pids)];
+    const start: Side = ["an actor's start", (width) => ours.command('measureStarts', true, width, calls)];
+    const unannounced: Side = [
+      'announce: false',
+      (width) => ours.command('measureStarts', false, width, calls),
+    ];
+    const claimOf = (name: string, version: Version): Side => [
+      name,
+      (width) => version.command('measure', 'claim', width, calls),
+    ];
+    const ratios: Ratio[] = [
+      { of: etcd, over: start, width: 1, least: 3 },
+      { of: etcd, over: start, width: 64, least: 1.5 },
+      { of: etcd, over: unannounced, width: 64, least: 2.5 },
+    ];
+    if (theirs)
+      for (const width of [1, 64])
+        ratios.push({
+          of: claimOf('a plain claim', ours),
+          over: claimOf("the release's", theirs),
+          width,
+          most: 1.1,
+        });
+    const figures: Figure[] = [];
+    for (const ratio of ratios) figures.push(...(await compare(ratio, rounds)));
+    return figures;
   } finally {
-    await Promise.all([etcd.close(), ...nodes.map((node) => node.close({ withdraw: false, timeoutMs: 0 }))]);
+    await Promise.all([servers.close(), ...versions.map((version) => version.end())]);
   }
-  const [theirs, ofOne, ofAll] = [0, 1, 2].map((i) =>
-    median(rounds.slice(1).map((round) => round[i] as number)),
-  ) as [number, number, number];
+}
+
+/** The sides take turns, so that a slow moment of the machine hits them alike. */
+async function compare({ of, over, width, ...gate }: Ratio, rounds: number): Promise<Figure[]> {
+  const times: (readonly [number, number])[] = [];
+  for (let round = -WARM_UP_ROUNDS; round < rounds; round++) {
+    const pair = [(await of[1](width)).us, (await over[1](width)).us] as const;
+    if (round >= 0) times.push(pair);
+  }
+  const usOf = (side: 0 | 1) => Math.round(median(times.map((pair) => pair[side])));
   return [
-    { name: 'a transaction of etcd', value: theirs, unit: 'µs' },
-    { name: 'a claim, all at one host', value: ofOne, unit: 'µs' },
-    { name: "etcd's over that", value: theirs / ofOne, unit: '', least: 1.5 },
-    { name: 'a claim, at all 20 hosts in turn', value: ofAll, unit: 'µs' },
-    { name: "etcd's over that", value: theirs / ofAll, unit: '', least: 1.5 },
+    { name: `${width} in flight: ${of[0]}`, value: usOf(0), unit: 'µs' },
+    { name: `  ${over[0]}`, value: usOf(1), unit: 'µs' },
+    { name: '  the first over the second', value: median(times.map(([a, b]) => a / b)), unit: '', ...gate },
   ];
 }

@@ -1,21 +1,32 @@
-// Claims and watches: takeovers and notices in virtual time; cost and size over TCP.
+// Claims and their keepers. `cost` and `million` run over TCP, and the other parts in virtual time.
 
-import { printFigures, type Run } from '../../test/support/runs/figures.js';
+import { packagesOf } from '../../test/support/built/released.js';
+import { gate } from '../../test/support/runs/figures.js';
 import { record } from '../../test/support/runs/results.js';
 import { cost } from './cost.js';
+import { deploys } from './deploys.js';
+import { failover } from './failover.js';
 import type { Parameters } from './flags.js';
+import { frames } from './frames.js';
+import { idle } from './idle.js';
 import { million } from './million.js';
-import { survival } from './survival.js';
-import { takeOvers } from './takeovers.js';
-import { idle, notices } from './watches.js';
+import { scaling } from './scaling.js';
+import { spread } from './spread.js';
+import { takeovers } from './takeovers.js';
 
-const parts = { takeovers: takeOvers, notices, idle, survival, cost, million };
+function scale({ hosts: most, seed }: Parameters) {
+  const hosts = { fewest: 3, usual: Math.max(3, Math.round(0.3 * most)), most };
+  return scaling({ hosts, names: 2_000, callsPerSecond: 50 }, seed);
+}
+
+const parts = { frames, takeovers, failover, spread, idle, deploys, scale, cost, million };
 
 export { flags } from './flags.js';
 
 export async function run(parameters: Parameters): Promise<void> {
-  const runs: Record<string, Run> = {};
-  for (const name of parameters.parts) runs[name] = { figures: await parts[name](parameters) };
-  printFigures(runs);
-  record(parameters.json, { bench: 'claims', parameters, runs });
+  // This refuses a wrong folder before anything runs.
+  if (parameters.released !== undefined) packagesOf(parameters.released, '');
+  const results: Record<string, unknown> = {};
+  for (const part of parameters.parts) results[part] = gate(part, await parts[part](parameters));
+  record(parameters.json, { bench: 'claims', parameters, results });
 }

@@ -1,86 +1,80 @@
-// A million actors on 20 nodes with 3 replicas, and a tenth as many. Each node has a process of its own.
+// A million actors at ten client-only hosts and three keepers, each of which is a process. The actors are not announced.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Contact } from '../../src/index.js';
-import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { freePort } from '../../test/support/free-port.js';
 import type { Child } from '../../test/support/processes/child.js';
 import { ProcessGroup } from '../../test/support/processes/process-group.js';
-import { cpuMsOf } from '../../test/support/processes/processor-time.js';
 import type { Figure } from '../../test/support/runs/figures.js';
 import type { Parameters } from './flags.js';
-import type { Command } from './million-node.js';
+import type { Calls } from './million-node.js';
 
-const NODES = 20;
-const DRAWN = 10_000;
+const PROGRAM = new URL('million-node.ts', import.meta.url);
+const ACTORS_OF_HOST = 100_000;
+/** A keeper has room for 250,000 names in each 16 MiB of `heldBytes`, and for half of them from one host. */
+const ROOM = { names: 250_000, bytes: 16 * 2 ** 20 };
+const LEASE_MS = 5_000;
+const PROBE_MS = 100;
+const MAX_PROBES = 1_200;
 
-const ask = <Result>(child: Child, command: Command) => child.ask<Result>(command, 600_000);
-const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
+type Member = Child<Calls>;
 
-async function measure(actors: number, seed: number) {
-  const random = new SeededRandom(seed);
-  const count = Math.ceil(actors / NODES);
-  const group = new ProcessGroup();
-  const children: Child[] = [];
-  const contacts: Contact[] = [];
-  const start = async (slot: number) => {
-    const seeds = contacts.slice(-1);
-    children[slot] = group.start(new URL('million-node.ts', import.meta.url));
-    contacts[slot] = await ask(children[slot], { type: 'start', seeds });
-  };
-  const host = (slot: number) => ask(children[slot] as Child, { type: 'host', slot, count });
-  const cpuMs = () => sum(children.map(({ pid }) => cpuMsOf(pid)));
-  const heapBytes = async () => {
-    let bytes = 0;
-    for (const child of children) bytes += await ask<number>(child, { type: 'heap' });
-    return bytes;
-  };
-  const missed = async () => {
-    // The repairs of all nodes share a few cores, and would make live nodes look silent.
-    for (let before = 0, waits = 0; cpuMs() - before > 1_500 && waits < 60; waits++) {
-      before = cpuMs();
-      await sleep(3_000);
-    }
-    const drawn = () =>
-      Array.from({ length: DRAWN / NODES }, () => [random.integer(NODES), random.integer(count)] as const);
-    const finds = children.map((child) => ask<string[]>(child, { type: 'find', actors: drawn() }));
-    return (await Promise.all(finds)).flat();
-  };
-  try {
-    for (let slot = 0; slot < NODES; slot++) await start(slot);
-    await sleep(5_000);
-    const [heapBefore, cpuBefore] = [await heapBytes(), cpuMs()];
-    for (let slot = 0; slot < NODES; slot++) await host(slot);
-    const registerMs = cpuMs() - cpuBefore;
-    const measured = { registerMs, heapBytes: (await heapBytes()) - heapBefore, missed: await missed() };
-    // The successor hosts the actors of the node that is killed.
-    await group.kill(children[0] as Child);
-    await start(0);
-    await host(0);
-    return { ...measured, missedAfter: await missed() };
-  } finally {
-    await group.close();
+async function untilReady(member: Member): Promise<void> {
+  for (let i = 0; !(await member.call('isReady')); i++) {
+    if (i === MAX_PROBES) throw new Error('a process has not become ready');
+    await sleep(PROBE_MS);
   }
 }
 
-export async function million({ actors, seed }: Parameters): Promise<Figure[]> {
-  const [tenth, all] = [await measure(Math.round(actors / 10), seed), await measure(actors, seed)];
-  for (const reason of new Set([...all.missed, ...all.missedAfter])) console.error(`a find gave ${reason}`);
-  return [
-    { name: 'actors', value: actors, unit: '' },
-    { name: 'CPU time to register one', value: all.registerMs / actors, unit: 'ms', most: 0.25 },
-    {
-      name: 'all of them, over a tenth of them',
-      value: all.registerMs / tenth.registerMs,
-      unit: '',
-      most: 12,
-    },
-    { name: 'heap of one, in all nodes', value: all.heapBytes / actors / 1_024, unit: 'KiB', most: 2 },
-    { name: 'not found, of 10,000 drawn', value: all.missed.length, unit: '', most: 0 },
-    {
-      name: 'the same after a node is killed and replaced',
-      value: all.missedAfter.length,
-      unit: '',
-      most: 0,
-    },
-  ];
+/** Asks one at a time, because the processes share few cores, and each must go on renewing its lease. */
+async function total(members: readonly Member[], call: 'heapBytes' | 'active'): Promise<number> {
+  let sum = 0;
+  for (const member of members) sum += await member.call(call);
+  return sum;
+}
+
+export function million({ actors: wanted }: Parameters): Promise<Figure[]> {
+  return new ProcessGroup().run(async (group) => {
+    const ports = [await freePort(), await freePort(), await freePort()];
+    const options = {
+      keepers: ports.map((port) => `tcp://127.0.0.1:${port}`),
+      heldBytes: ROOM.bytes * (Math.floor(wanted / ROOM.names) + 1),
+    };
+    const start = async (own: { port?: number }) => {
+      const member = group.start<Calls>(PROGRAM);
+      await member.call('start', { ...options, ...own });
+      const from = performance.now();
+      await untilReady(member);
+      return { member, seconds: (performance.now() - from) / 1_000 };
+    };
+    const keepers = (await Promise.all(ports.map((port) => start({ port })))).map(({ member }) => member);
+    const hosts: Member[] = [];
+    while (hosts.length < wanted / ACTORS_OF_HOST) hosts.push((await start({})).member);
+    const count = Math.ceil(wanted / hosts.length);
+    const actors = count * hosts.length;
+
+    const heaps = async () => [await total(keepers, 'heapBytes'), await total(hosts, 'heapBytes')] as const;
+    const before = await heaps();
+    for (const [i, host] of hosts.entries())
+      await host.call('host', { prefix: `cart-${i}/`, count }, 900_000);
+    const after = await heaps();
+
+    // In the end, all leases rest on books that the hosts have sent again.
+    const restarts: number[] = [];
+    for (const [i, port] of ports.entries()) {
+      await group.kill(keepers[i] as Member);
+      restarts.push((await start({ port })).seconds);
+    }
+    await sleep(2 * LEASE_MS);
+    return [
+      { name: 'actors', value: actors, unit: '' },
+      {
+        name: 'heap of one, at each keeper',
+        value: Math.round((after[0] - before[0]) / keepers.length / actors),
+        unit: 'bytes',
+      },
+      { name: 'heap of one, at its host', value: Math.round((after[1] - before[1]) / actors), unit: 'bytes' },
+      { name: "the slowest keeper's restart, until it is ready", value: Math.max(...restarts), unit: 's' },
+      { name: 'actors that are lost', value: actors - (await total(hosts, 'active')), unit: '', most: 0 },
+    ];
+  });
 }

@@ -1,36 +1,82 @@
-// How long a claim takes after the owner has failed, in virtual time.
+// How long a claim takes after the owner has failed: for one name, and for all actors of a host.
 
-import type { Disgover } from '../../src/index.js';
-import { latencyMs, REPLICAS } from '../../test/long-runs/claims/races.js';
 import { fail, OWNER_FAULTS } from '../../test/support/owner-faults.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { SimulatedGroup } from '../../test/support/simulated-group.js';
 import type { Parameters } from './flags.js';
+import { actorsOf, LEASE_MS, MOST_TAKEOVER_SECONDS, newGroup, startActors } from './simulated.js';
 
-export async function takeOvers({ seed }: Parameters): Promise<Figure[]> {
+const TRIALS = 30;
+/** New names are claimed at this interval, for as long as a lease lasts. */
+const UNRELATED_EVERY_MS = 250;
+
+type Fault = (typeof OWNER_FAULTS)[number];
+
+export async function takeovers({ takeovers: count, seed }: Parameters): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const fault of OWNER_FAULTS) {
-    const times: number[] = [];
-    for (const replicas of REPLICAS) {
-      const nodes = new SimulatedGroup(seed, { replicas }, { latencyMs });
-      await nodes.run(async () => {
-        await nodes.startMany(40);
-        for (let i = 0; i < 10; i++) {
-          await nodes.runtime.sleep(40_000);
-          const [old, next] = nodes.some(2) as [Disgover, Disgover];
-          await old.claim({ name: `cart-${i}` });
-          const heal = fail(nodes, old, fault);
-          const startedAt = nodes.runtime.now();
-          const { isMine } = await next.claim({ name: `cart-${i}` });
-          times.push(isMine ? (nodes.runtime.now() - startedAt) / 1_000 : Infinity);
-          heal();
-        }
-      });
+  for (const fault of OWNER_FAULTS)
+    figures.push(...(await ofOneName(fault, seed)), ...(await ofActors(fault, count, seed)));
+  return figures;
+}
+
+async function ofOneName(fault: Fault, seed: number): Promise<Figure[]> {
+  const times: number[] = [];
+  await newGroup(seed).run(async (group) => {
+    await group.startKeepers();
+    const next = await group.start('next');
+    for (let i = 0; i < TRIALS; i++) {
+      const old = await group.start(`old-${i}`);
+      await old.claim({ name: `cart-${i}` });
+      // The fault comes at any moment between two renewals.
+      await group.runtime.sleep(LEASE_MS + group.runtime.integer(LEASE_MS));
+      const heal = fail(group, old, fault);
+      const claim = next.claim({ name: `cart-${i}` });
+      const ms = await group.msOf(claim);
+      times.push((await claim).isMine ? ms / 1_000 : Infinity);
+      heal();
+      if (fault !== 'killed') await group.take(old).close();
     }
+  });
+  return [
+    { name: `owner ${fault}: fastest of ${TRIALS}`, value: Math.min(...times), unit: 's' },
+    { name: '  slowest', value: Math.max(...times), unit: 's', most: MOST_TAKEOVER_SECONDS },
+  ];
+}
+
+/** One host starts all actors of the failed one, and new ones meanwhile. */
+async function ofActors(fault: Fault, count: number, seed: number): Promise<Figure[]> {
+  const figures: Figure[] = [];
+  await newGroup(seed).run(async (group) => {
+    await group.startKeepers();
+    const [old, next] = [await group.start('old'), await group.start('next')];
+    const successor = actorsOf(next, 'cart/');
+    await startActors(actorsOf(old, 'cart/'), count);
+    await group.runtime.sleep(2 * LEASE_MS);
+    const heal = fail(group, old, fault);
+    const timeStart = async (name: string, afterMs = 0) => {
+      await group.runtime.sleep(afterMs);
+      const location = successor.locate(name);
+      const ms = await group.msOf(location);
+      return (await location).isMine ? ms : Infinity;
+    };
+    const [taken, unrelated] = await Promise.all([
+      Promise.all(Array.from({ length: count }, (_, i) => timeStart(`${i}`))),
+      Promise.all(
+        Array.from({ length: LEASE_MS / UNRELATED_EVERY_MS }, (_, i) =>
+          timeStart(`new-${i}`, i * UNRELATED_EVERY_MS),
+        ),
+      ),
+    ]);
+    heal();
+    const slowest = (times: readonly number[]) => times.reduce((most, ms) => Math.max(most, ms));
     figures.push(
-      { name: `owner ${fault}: fastest of ${times.length}`, value: Math.min(...times), unit: 's', least: 5 },
-      { name: `owner ${fault}: slowest`, value: Math.max(...times), unit: 's', most: 10 },
+      {
+        name: `  the last of ${count} actors`,
+        value: slowest(taken) / 1_000,
+        unit: 's',
+        most: MOST_TAKEOVER_SECONDS,
+      },
+      { name: '  the slowest new actor meanwhile', value: slowest(unrelated), unit: 'ms', most: 300 },
     );
-  }
+  });
   return figures;
 }

@@ -3,7 +3,7 @@
 import type { Disgover, DisgoverOptions } from '../../src/index.js';
 import { exportsOf } from '../../test/support/built/released.js';
 import { inFlight } from '../../test/support/runs/in-flight.js';
-import { costOf, DATA, heapBytes } from './cost.js';
+import { costOf, DATA, heapBytes, keepersFor } from './cost.js';
 
 type Package = typeof import('../../src/index.js') &
   typeof import('../../src/cluster/index.js') &
@@ -35,15 +35,19 @@ async function newWorld() {
     });
   const run = (play: () => Promise<Record<string, number>>) =>
     runtime.run(play, { maxMs: 1_000 * MINUTE_MS });
-  return { runtime, network, start, run, joinCluster };
+  return { runtime, network, start, run, joinCluster, Disgover };
 }
 
-/** Three hosts run short-lived actors, and each actor is called once from another host. */
+/** Three hosts, which are their own keepers, run short-lived actors, and each actor is called once from another host. */
 export async function ended(count: number) {
   const { actors } = await exportsOf<typeof import('../../src/actors/index.js')>(folder, ['/actors']);
-  const { runtime, start, run } = await newWorld();
+  const { runtime, start, run, Disgover } = await newWorld();
+  const options = keepersFor(
+    Disgover,
+    [0, 1, 2].map((i) => `memory://host-${i}:1`),
+  );
   return run(async () => {
-    const hosts = [await start(0), await start(1), await start(2)].map((node) =>
+    const hosts = [await start(0, options), await start(1, options), await start(2, options)].map((node) =>
       actors(node, { prefix: 'cart/', idleMs: 2_000, activate: () => ({}) }),
     );
     await runtime.sleep(MINUTE_MS);

@@ -1,19 +1,15 @@
 // What the calls of a settled group cost, beside an earlier release, etcd, Redis and a bare echo.
 
-import { fileURLToPath } from 'node:url';
-import { packagesOf } from '../../test/support/built/released.js';
-import { Child } from '../../test/support/processes/child.js';
 import { choices, file, type Given, integer, text } from '../../test/support/runs/flags.js';
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { record } from '../../test/support/runs/results.js';
 import { median } from '../../test/support/runs/stats.js';
 import { CALLS, type Cost } from './cost.js';
 import { startOthers } from './others.js';
-import type { Commands } from './program.js';
+import { startVersions, type Version } from './version.js';
 
 const PARTS = ['calls', 'idle', 'ended', 'crash', 'former'] as const;
 const WIDTHS = [1, 64];
-const STEP_MS = 1_800_000;
 
 export const flags = {
   parts: choices(PARTS, 'calls needs etcd and redis-server', PARTS),
@@ -35,22 +31,11 @@ export const flags = {
 
 type Parameters = Given<typeof flags>;
 
-/** A version of the package, in a process of its own. */
-class Version extends Child {
-  command<Name extends keyof Commands>(name: Name, ...given: globalThis.Parameters<Commands[Name]>) {
-    return this.ask<Awaited<ReturnType<Commands[Name]>>>({ name, given }, STEP_MS);
-  }
-}
-
 export async function run(parameters: Parameters): Promise<void> {
   const { released, parts, json } = parameters;
-  const folders = [
-    fileURLToPath(new URL('../..', import.meta.url)),
-    ...(released ? [packagesOf(released, '').old] : []),
-  ];
   const results: Record<string, string[][]> = {};
   for (const part of parts) {
-    const versions = folders.map((folder) => new Version(new URL('program.ts', import.meta.url), [folder]));
+    const versions = startVersions(released);
     try {
       results[part] = await { calls, idle, ended, crash, former }[part](versions, parameters);
     } finally {

@@ -1,27 +1,34 @@
 // The process with the nodes of one version.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Actors } from '../../src/actors/index.js';
 import type { Disgover, DisgoverOptions } from '../../src/index.js';
 import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
 import { exportsOf } from '../../test/support/built/released.js';
+import { freePort } from '../../test/support/free-port.js';
 import { serve } from '../../test/support/processes/child.js';
 import { inFlight } from '../../test/support/runs/in-flight.js';
 import { median } from '../../test/support/runs/stats.js';
 import { crash, ended, former } from './age.js';
-import { CALLS, type Call, costOf, DATA, heapBytes, sent } from './cost.js';
+import { CALLS, type Call, type Cost, costOf, DATA, heapBytes, keepersFor, sent } from './cost.js';
 
 type Package = typeof import('../../src/index.js') &
+  typeof import('../../src/actors/index.js') &
   typeof import('../../src/testing/index.js') &
   typeof import('../../transports/memory/index.js') &
   typeof import('../../transports/tcp/index.js');
 
 const NODES = 20;
+const KEEPERS = 3;
+/** An actor's announce follows its start within this time. */
+const ANNOUNCE_MS = 250;
 const SETTLE_MS = 30_000;
 const ROUND_TRIP_MS = 20;
 const HOUR_MS = 3_600_000;
 
 const loading = exportsOf<Package>(process.argv[2] as string, [
   '',
+  '/actors',
   '/testing',
   '/transports/memory',
   '/transports/tcp',
@@ -32,13 +39,34 @@ let overTcp: Group;
 class Group {
   readonly #nodes: Disgover[] = [];
   readonly #made = { register: 0, find: 0, unregister: 0, claim: 0 };
+  /** The hosts of actors at each node, by their option `announce`. */
+  readonly #hosts = new Map<boolean, Actors<unknown>[]>();
+  #started = 0;
 
-  async start(optionsOf: (i: number) => DisgoverOptions): Promise<this> {
-    for (let i = 0; i < NODES; i++) {
-      const seeds = this.#nodes.slice(0, 1).map(({ contact }) => contact);
-      this.#nodes.push(await (await loading).Disgover.start({ ...optionsOf(i), seeds, replicas: 5 }));
-    }
+  /** @param seeds The addresses of the first nodes, which are the keepers. */
+  async start(seeds: readonly string[], optionsOf: (i: number) => DisgoverOptions): Promise<this> {
+    const { Disgover } = await loading;
+    const start = (i: number) =>
+      Disgover.start({ ...optionsOf(i), ...keepersFor(Disgover, seeds), seeds, replicas: 5 });
+    this.#nodes.push(...(await Promise.all(seeds.map((_, i) => start(i)))));
+    while (this.#nodes.length < NODES) this.#nodes.push(await start(this.#nodes.length));
     return this;
+  }
+
+  /** Resolves when the actors are announced too. */
+  async startActors(announce: boolean, width: number, count: number): Promise<void> {
+    const { actors } = await loading;
+    const options = { prefix: announce ? 'a/' : 'b/', announce, data: DATA, idleMs: Infinity };
+    const hosts =
+      this.#hosts.get(announce) ??
+      this.#nodes.map((node) => actors<unknown>(node, { ...options, activate: () => ({}) }));
+    this.#hosts.set(announce, hosts);
+    await inFlight(width, count, async () => {
+      const number = this.#started++;
+      const location = await hosts[number % NODES]?.locate(`cart-${number}`);
+      if (!location?.isMine) throw new Error(`actor number ${number} has not started`);
+    });
+    if (announce) await sleep(ANNOUNCE_MS);
   }
 
   async make(call: Call): Promise<void> {
@@ -62,9 +90,10 @@ async function simulate<Result>(
   const runtime = new VirtualRuntime({ seed: 1 });
   const network = new SimulatedNetwork(runtime, { latencyMs: ROUND_TRIP_MS / 2 });
   const play = async () => {
-    const group = await new Group().start((i) => ({
+    const seeds = Array.from({ length: KEEPERS }, (_, i) => `memory://host-${i}:1`);
+    const group = await new Group().start(seeds, (i) => ({
       runtime,
-      transport: memory({ network, host: `host-${i}` }),
+      transport: memory({ network, host: `host-${i}`, port: 1 }),
     }));
     await runtime.sleep(SETTLE_MS);
     return use(group, runtime);
@@ -84,13 +113,20 @@ const commands = {
       sent.bytes += frame.length;
       return frame;
     };
-    overTcp = await new Group().start(() => ({
-      transport: tapped(tcp(), () => ({ onFrame() {}, replace })),
+    const ports = await Promise.all(Array.from({ length: KEEPERS }, freePort));
+    const seeds = ports.map((port) => `tcp://127.0.0.1:${port}`);
+    overTcp = await new Group().start(seeds, (i) => ({
+      transport: tapped(tcp({ host: '127.0.0.1', port: ports[i] ?? 0 }), () => ({ onFrame() {}, replace })),
     }));
     await sleep(SETTLE_MS);
   },
 
   measure: (call: Call, width: number, count: number) => costOf(width, count, () => overTcp.make(call)),
+
+  async measureStarts(announce: boolean, width: number, count: number): Promise<Cost> {
+    const { us, frames, bytes } = await costOf(1, 1, () => overTcp.startActors(announce, width, count));
+    return { us: us / count, frames: frames / count, bytes: bytes / count };
+  },
 
   /** The median of each call, in virtual time. */
   roundTrips: () =>

@@ -5,7 +5,7 @@ import type { Figure } from '../../support/runs/figures.js';
 import { median, summarize } from '../../support/runs/stats.js';
 import { failuresOf, secondsOf } from './figures.js';
 import type { Parameters } from './flags.js';
-import { withProcesses } from './processes.js';
+import { withKeepers } from './processes.js';
 import { FIRST_HOSTS, Site } from './site.js';
 
 const MOST_HOSTS = 12;
@@ -13,8 +13,8 @@ const LAST_HOSTS = 3;
 const PAUSE_MS = 4_000;
 
 export function deploy(parameters: Parameters): Promise<Figure[]> {
-  return withProcesses(FIRST_HOSTS + MOST_HOSTS, async (processes, group) => {
-    const site = new Site(group, processes);
+  return withKeepers({ count: FIRST_HOSTS + MOST_HOSTS }, async (processes, group, keepers) => {
+    const site = new Site(group, processes, keepers);
     const [{ posts, reconnects }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < FIRST_HOSTS; i++) {
         await site.add(1);

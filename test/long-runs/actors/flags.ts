@@ -2,7 +2,7 @@
 
 import { choices, file, type Given, integer, seed, text } from '../../support/runs/flags.js';
 
-const PARTS = ['deploy', 'restart', 'standbys', 'differential', 'tracing'] as const;
+const PARTS = ['deploy', 'bodies', 'restart', 'standbys', 'differential', 'tracing'] as const;
 
 export const trafficFlags = {
   rooms: integer(1, 100_000, 'rooms under load', 2_000),

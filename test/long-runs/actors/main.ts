@@ -2,13 +2,14 @@
 
 import { printFigures, type Run } from '../../support/runs/figures.js';
 import { record } from '../../support/runs/results.js';
+import { bodies } from './bodies.js';
 import { deploy } from './deploy.js';
 import { differential, tracing } from './differential.js';
 import type { Parameters } from './flags.js';
 import { restart } from './restart.js';
 import { standbys } from './standbys.js';
 
-const parts = { deploy, restart, standbys, differential, tracing };
+const parts = { deploy, bodies, restart, standbys, differential, tracing };
 
 export { flags } from './flags.js';
 

@@ -1,4 +1,4 @@
-// The process of one host of rooms, of a standby, or of a bare proxy.
+// The process of one host of rooms, of a keeper, of a standby, or of a bare proxy.
 
 import { once } from 'node:events';
 import { openSync, writeSync } from 'node:fs';
@@ -8,7 +8,7 @@ import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { WebSocketServer } from 'ws';
 import type { Actors } from '../../../src/actors/index.js';
-import type { Contact, Disgover, DisgoverOptions } from '../../../src/index.js';
+import type { Disgover, DisgoverOptions } from '../../../src/index.js';
 import { exportsOf } from '../../support/built/released.js';
 import { serveCalls } from '../../support/processes/child.js';
 import { machineTime } from '../../support/processes/machine-time.js';
@@ -19,7 +19,9 @@ type Package = typeof import('../../../src/index.js') &
   typeof import('../../../src/actors/index.js') &
   typeof import('../../../transports/tcp/index.js');
 
-export type GroupOptions = Pick<DisgoverOptions, 'replicas' | 'quorum' | 'maxLeaseMs'>;
+type NodeOptions = Pick<DisgoverOptions, 'seeds' | 'expect' | 'keepers' | 'replicas'> & {
+  readonly isClientOnly?: boolean;
+};
 
 interface Ports {
   readonly node: number;
@@ -58,14 +60,10 @@ const calls = {
     handlerMs = ms;
   },
 
-  async join({ seeds, ...options }: { seeds: readonly Contact[] } & GroupOptions) {
+  async join({ isClientOnly = false, ...options }: NodeOptions) {
     const { Disgover, tcp } = await loading;
-    node = await Disgover.start({
-      transport: tcp({ host, port: ports.node }),
-      replicas: 3,
-      ...options,
-      ...(seeds.length > 0 ? { seeds } : { expect: options.quorum ?? 1 }),
-    });
+    const transport = tcp(isClientOnly ? { listen: false } : { host, port: ports.node });
+    node = await Disgover.start({ transport, replicas: 3, ...options });
     return node.contact;
   },
 
@@ -106,6 +104,7 @@ const calls = {
     return url;
   },
 
+  isReady: (_: undefined) => node.readiness().isReady,
   lostRooms: (_: undefined) => lostRooms,
   usedMs: (_: undefined) => usedMs(),
   limit: limitProcessor,
@@ -125,7 +124,7 @@ const calls = {
   },
 
   /** Resolves to the time at which this process has got the job. */
-  standBy: (_: undefined) => node.claim({ name: 'job' }, { wait: true, leaseMs: 5_000 }).then(machineTime),
+  standBy: (_: undefined) => node.claim({ name: 'job' }, { wait: true }).then(machineTime),
 
   /** As the guide does at SIGTERM. */
   async close(_: undefined) {

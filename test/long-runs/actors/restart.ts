@@ -7,16 +7,18 @@ import { summarize } from '../../support/runs/stats.js';
 import { journalOf, runningIn } from '../owners/journal.js';
 import { failuresOf } from './figures.js';
 import type { Parameters } from './flags.js';
-import { withProcesses } from './processes.js';
+import { withKeepers } from './processes.js';
 import { FIRST_HOSTS, type Host, Site } from './site.js';
 
 const RESTARTS = 3;
 const DOWN_MS = 1_000;
 const RECOVERY_MS = 15_000;
+/** The keepers hold a killed host's names until its lease of 5 s has expired, even if a new process has its ports. */
+const MOST_BACK_SECONDS = 7;
 
 export function restart(parameters: Parameters): Promise<Figure[]> {
-  return withProcesses(FIRST_HOSTS + RESTARTS, async (processes, group) => {
-    const site = new Site(group, processes);
+  return withKeepers({ count: FIRST_HOSTS + RESTARTS }, async (processes, group, keepers) => {
+    const site = new Site(group, processes, keepers);
     const kills: { rooms: ReadonlySet<string>; at: number; downMs: number }[] = [];
     const [{ posts, reconnects }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < RESTARTS; i++) {
@@ -38,7 +40,12 @@ export function restart(parameters: Parameters): Promise<Figure[]> {
       ...failuresOf(posts),
       { name: 'slowest restart', value: Math.max(...kills.map(({ downMs }) => downMs)) / 1_000, unit: 's' },
       { name: "sockets of the killed hosts' rooms", value: backAfterMs.length, unit: '', least: 1 },
-      { name: '  95 % are back after', value: summarize(backAfterMs).p95 / 1_000, unit: 's', most: 2.5 },
+      {
+        name: '  95 % are back after',
+        value: summarize(backAfterMs).p95 / 1_000,
+        unit: 's',
+        most: MOST_BACK_SECONDS,
+      },
     ];
   });
 }

@@ -12,7 +12,7 @@ import { inFlight } from '../../support/runs/in-flight.js';
 import { type Journal, journalOf, judge } from '../owners/journal.js';
 import { Clients, type Traffic } from './clients.js';
 import { type Nginx, startNginx } from './nginx.js';
-import type { RoomProcess } from './processes.js';
+import type { Keepers, RoomProcess } from './processes.js';
 
 export const FIRST_HOSTS = 5;
 
@@ -28,13 +28,15 @@ export class Site {
   /** The hosts in the list of nginx, the oldest first. */
   serving: readonly Host[] = [];
   readonly #group: ProcessGroup;
+  readonly #keepers: readonly string[];
   readonly #spare: RoomProcess[];
   readonly #all: Host[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), 'disgover-rooms-'));
   #nginx: Nginx | undefined;
 
-  constructor(group: ProcessGroup, processes: readonly RoomProcess[]) {
+  constructor(group: ProcessGroup, processes: readonly RoomProcess[], keepers: Keepers) {
     this.#group = group;
+    this.#keepers = keepers.addresses;
     this.#spare = [...processes];
   }
 
@@ -71,8 +73,7 @@ export class Site {
   async add(count: number): Promise<void> {
     const start = async (process: RoomProcess): Promise<Host> => {
       const journal = join(this.#folder, `${process.pid}.journal`);
-      const seeds = this.serving.slice(-3).map((host) => host.contact);
-      const contact = await process.call('join', { seeds });
+      const contact = await process.call('join', { keepers: this.#keepers });
       return { process, contact, journal, url: await process.call('host', journal) };
     };
     const added = await Promise.all(this.#spare.splice(0, count).map(start));

@@ -1,10 +1,9 @@
 // Twenty processes wait for one name, while its owners close and are killed in turn.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Contact } from '../../../src/index.js';
 import { machineTime } from '../../support/processes/machine-time.js';
 import type { Figure } from '../../support/runs/figures.js';
-import { type RoomProcess, withProcesses } from './processes.js';
+import { type RoomProcess, withKeepers } from './processes.js';
 
 const WAITING = 20;
 const ENDINGS = ['closes', 'closes', 'closes', 'is killed', 'is killed', 'is killed'] as const;
@@ -12,10 +11,9 @@ const ENDINGS = ['closes', 'closes', 'closes', 'is killed', 'is killed', 'is kil
 const OBSERVED_MS = { closes: 3_000, 'is killed': 10_000 };
 
 export function standbys(): Promise<Figure[]> {
-  return withProcesses(WAITING + ENDINGS.length, async (processes, group) => {
-    const contacts: Contact[] = [];
+  return withKeepers({ count: WAITING + ENDINGS.length }, async (processes, group, keepers) => {
     const winners: { process: RoomProcess; at: number }[] = [];
-    for (const process of processes) contacts.push(await process.call('join', { seeds: contacts.slice(-3) }));
+    for (const process of processes) await process.call('join', { keepers: keepers.addresses });
     for (const process of processes)
       process.call('standBy').then(
         (at) => winners.push({ process, at }),
@@ -35,7 +33,8 @@ export function standbys(): Promise<Figure[]> {
     }
     return [
       { name: 'changes without exactly one follower', value: wrong, unit: '', most: 0 },
-      { name: 'slowest follower after a close', value: slowest.closes, unit: 's', most: 0.5 },
+      // Each standby asks the keepers at least every 750 ms.
+      { name: 'slowest follower after a close', value: slowest.closes, unit: 's', most: 1 },
       { name: 'slowest follower after a kill', value: slowest['is killed'], unit: 's', most: 7 },
     ];
   });

@@ -1,33 +1,34 @@
 // The example of virtual actors as its users run it: hosts in processes of their own, killed in turn under load.
+// Three of them are the keepers, and each new host takes the port of the killed one.
 
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { type ExampleNode, ExampleProcesses } from '../../support/example-processes.js';
+import { freePort } from '../../support/free-port.js';
 import type { Figure } from '../../support/runs/figures.js';
 import { inFlight } from '../../support/runs/in-flight.js';
 import type { Parameters } from './flags.js';
 
 const HOSTS = 5;
-const ACTORS = 10_000;
-const KILLS = 20;
+const KEEPERS = 3;
 const KILL_EVERY_MS = 12_000;
 const CALLS_A_SECOND = 50;
 const GIVE_UP_MS = 60_000;
 /** The lines of two processes may be read in another order than they were written. */
 const READ_MS = 50;
 
-export async function example({ seed }: Parameters): Promise<Figure[]> {
+export async function example({ actors, kills, seed }: Parameters): Promise<Figure[]> {
   const random = new SeededRandom(seed);
-  const processes = new ExampleProcesses();
+  const ports = await Promise.all(Array.from({ length: HOSTS }, freePort));
+  const keepers = ports.slice(0, KEEPERS).map((port) => `tcp://127.0.0.1:${port}`);
+  const processes = new ExampleProcesses({ KEEPERS: keepers.join() });
   // The live hosts, each with its running actors.
   const hosts = new Map<ExampleNode, Set<string>>();
   const anyHost = () => [...hosts.keys()][random.integer(hosts.size)] as ExampleNode;
   const counts = { doubled: 0, failed: 0, calls: 0, slowestMs: 0, withRetriesMs: 0 };
-  const startHost = async () => {
-    const host = await processes.startNode(
-      'actors/carts',
-      ...[...hosts.keys()].map(({ address }) => address),
-    );
+  const startHost = async (port: number | string) => {
+    const host = await processes.startNode('actors/carts', `${port}`);
     const running = new Set<string>();
     hosts.set(host, running);
     host.lines.on('line', async (line) => {
@@ -55,16 +56,17 @@ export async function example({ seed }: Parameters): Promise<Figure[]> {
     counts.withRetriesMs = Math.max(counts.withRetriesMs, performance.now() - startedAt);
   };
   try {
-    while (hosts.size < HOSTS) await startHost();
+    await Promise.all(ports.map(startHost));
     let activated = 0;
-    await inFlight(64, ACTORS, () => call(activated++));
+    await inFlight(64, actors, () => call(activated++));
     const calls: Promise<void>[] = [];
-    const load = setInterval(() => calls.push(call(random.integer(ACTORS))), 1_000 / CALLS_A_SECOND).unref();
-    for (let kills = 0; kills < KILLS; kills++) {
+    const load = setInterval(() => calls.push(call(random.integer(actors))), 1_000 / CALLS_A_SECOND).unref();
+    for (let i = 0; i < kills; i++) {
       const victim = anyHost();
       hosts.delete(victim);
       victim.child.kill('SIGKILL');
-      await Promise.all([startHost(), sleep(KILL_EVERY_MS)]);
+      await once(victim.child, 'exit');
+      await Promise.all([startHost(new URL(victim.address).port), sleep(KILL_EVERY_MS)]);
     }
     clearInterval(load);
     await Promise.all(calls);

@@ -3,13 +3,13 @@
 import { joinCluster } from '../../../src/cluster/index.js';
 import type { Disgover } from '../../../src/index.js';
 import type { Figure } from '../../support/runs/figures.js';
-import { SimulatedGroup } from '../../support/simulated-group.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 import type { Parameters } from './flags.js';
 
-export const REPLICAS = [3, 5, 20];
+const REPLICAS = [3, 5, 20];
 /** Races that run at once. During each batch one node joins, and one leaves. */
 const BATCH = 20;
-export const latencyMs = (random: () => number) => 1 + 20 * random();
+const latencyMs = (random: () => number) => 1 + 20 * random();
 
 export async function races({ races: total, nodes: most, seed }: Parameters): Promise<Figure[]> {
   const networks = [
@@ -21,7 +21,9 @@ export async function races({ races: total, nodes: most, seed }: Parameters): Pr
   ];
   const counts = { races: 0, rejected: 0, notOne: 0, wrongContact: 0, loserFound: 0 };
   for (const [i, { size, replicas, isCluster }] of networks.entries()) {
-    const nodes = new SimulatedGroup(seed + i, { replicas }, { latencyMs });
+    // The keepers claim too, but do not leave.
+    const keepers = ['node-0', 'node-1', 'node-2'].slice(0, size < 3 ? 1 : 3);
+    const nodes = new SimulatedGroup(seed + i, { replicas, keepers: keepers.map(addressOf) }, { latencyMs });
     const race = async (name: string, hosts: readonly Disgover[], finder: Disgover) => {
       const claims = hosts.map((host, data) => host.claim({ name, data }).catch(() => undefined));
       const during = finder.find({ name }, { fresh: true }).catch(() => undefined);
@@ -37,11 +39,12 @@ export async function races({ races: total, nodes: most, seed }: Parameters): Pr
       await hosts[data as number]?.unregister({ name });
     };
     const scenario = async () => {
-      await nodes.startMany(size);
+      await nodes.startKeepers(keepers);
+      for (let n = keepers.length; n < size; n++) await nodes.start(`node-${n}`);
       if (isCluster) await Promise.all(nodes.all.map((node) => joinCluster(node)));
       await nodes.runtime.sleep(30_000);
       for (let batch = 0; batch < total / networks.length / BATCH; batch++) {
-        const leaving = size > 3 ? nodes.any() : undefined;
+        const leaving = nodes.some(size).find((node) => !keepers.includes(nodes.nameOf(node)));
         const staying = [...nodes.byName].filter(([, node]) => node !== leaving);
         const pick = () => staying[nodes.runtime.integer(staying.length)] as [string, Disgover];
         const churn = async (node: Disgover) => {

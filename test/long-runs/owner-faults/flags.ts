@@ -7,10 +7,8 @@ export const flags = {
   seconds: integer(
     10,
     3_600,
-    'how long the faults go on: by default 600 for owners, 300 for scaling, 100 for a database, and 60 for locked',
+    'how long the faults go on: by default 600 for owners, one round of its steps for scaling, 100 for a database, and 60 for locked',
   ),
-  quorum: integer(1, 5, 'of the five hosts; 3 is the least that is safe', 3),
-  unproved: flag('runs without maxLeaseMs, to show that the faults can cause two owners'),
   unfenced: flag('postgres, redis: runs without fencing, to show that the faults can lose writes'),
   seed: seed(1),
   json: file('where the figures, faults and tenures are written'),

@@ -18,7 +18,7 @@ const REQUEST_MS = 10_000;
 const WAIT_MS = 90_000;
 const POLL_MS = 200;
 
-export const seedOf = (host: string) => `tcp://${host}:6742`;
+export const nodeAddressOf = (host: string) => `tcp://${host}:6742`;
 export const count = (name: string, value: number) => ({ name, value, unit: '' });
 
 export class Hosts {
@@ -28,11 +28,9 @@ export class Hosts {
   readonly #folder: string;
   readonly #env: Readonly<Record<string, string>>;
   readonly #example: string;
-  /** The addresses that new processes get as their seeds. */
-  seeds: readonly string[] = ADDRESSES;
   starts = 0;
 
-  /** `folder` gets the secret, the logs and the journals. `addresses`: all that the run uses. */
+  /** `folder` gets the secret, the logs and the journals. `addresses`: all that the run uses. By default, five hosts are their own keepers. */
   constructor(
     folder: string,
     env: Readonly<Record<string, string>>,
@@ -44,7 +42,13 @@ export class Hosts {
     writeFileSync(this.secretFile, randomBytes(32).toString('base64'), { mode: 0o600 });
     this.#folder = folder;
     this.#example = example;
-    this.#env = { GROUP, SECRET_FILE: this.secretFile, DATABASE_URL: '', ...env };
+    this.#env = {
+      GROUP,
+      SECRET_FILE: this.secretFile,
+      DATABASE_URL: '',
+      KEEPERS: ADDRESSES.map(nodeAddressOf).join(),
+      ...env,
+    };
   }
 
   /** @throws Error if the process has exited by itself. */
@@ -76,7 +80,7 @@ export class Hosts {
       await child.call('start', {
         example: this.#example,
         journal: join(this.#folder, `${host}-${child.pid}.journal`),
-        env: { ...this.#env, HOST_IP: host, SEEDS: this.seeds.map(seedOf).join() },
+        env: { ...this.#env, HOST_IP: host },
         waitsAfterPause: ++this.starts % 2 === 0,
       });
     }

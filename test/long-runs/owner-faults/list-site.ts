@@ -21,9 +21,7 @@ export function withListSite<Result>(
   story: Story<Result>,
 ): Promise<Result> {
   const env = {
-    QUORUM: `${given.quorum}`,
     LEASE_MS: `${LEASE_MS}`,
-    MAX_LEASE_MS: `${given.unproved ? 0 : LEASE_MS}`,
     SHUTDOWN_DELAY_MS: '500',
     DATABASE_TIMEOUT_MS: '3000',
     UNFENCED: given.unfenced ? 'yes' : '',

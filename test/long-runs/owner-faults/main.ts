@@ -32,8 +32,7 @@ export async function run(given: Parameters): Promise<void> {
     const folder = mkdtempSync(join(tmpdir(), `disgover-${part}-`));
     console.log(`if the run fails, its logs and journals stay in ${folder}`);
     const { figures, ...more } = await parts[part](given, folder);
-    const quorum = part === 'scaling' ? '' : `, quorum ${given.quorum}`;
-    results.push(...gate(`production / ${part}${quorum}, seed ${given.seed}`, figures));
+    results.push(...gate(`production / ${part}, seed ${given.seed}`, figures));
     Object.assign(details, more);
     if (!process.exitCode) rmSync(folder, { recursive: true });
   }

@@ -1,4 +1,4 @@
-// Five real hosts of the production example are cut off, killed and paused. By their own journals, `stillOwns()` must never be
+// Five real hosts of the production example, which are their own keepers, are cut off, killed and paused. By their own journals, `stillOwns()` must never be
 // true for one name in two of them.
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -28,12 +28,7 @@ interface Step {
 }
 
 export async function owners(given: Parameters, folder: string) {
-  const env = {
-    QUORUM: `${given.quorum}`,
-    LEASE_MS: `${LEASE_MS}`,
-    MAX_LEASE_MS: `${given.unproved ? 0 : LEASE_MS}`,
-  };
-  const hosts = new Hosts(folder, env);
+  const hosts = new Hosts(folder, { LEASE_MS: `${LEASE_MS}` });
   const visits = { served: 0, failed: 0 };
   const choose = chooser(given.seed + 1);
   const clients = setInterval(async () => {

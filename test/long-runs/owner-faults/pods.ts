@@ -1,7 +1,7 @@
-// Does what Kubernetes does with the manifests of a group that scales: three agents listen, and four hosts are client-only.
+// Does what Kubernetes does with the manifests of a group that scales: three agents are the keepers, and four hosts are client-only.
 //
-// A new pod gets a new address, and that of a deleted pod is unresponsive. A process gets the seeds of the moment of its
-// start, and never learns new ones, which is harder than with names in DNS.
+// A new host gets a new address, and that of a deleted one is unresponsive. A keeper's address stays, like its name in DNS.
+// The hosts know only the first three keepers, also while there are five.
 
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,10 +11,14 @@ import { CROWDED } from '../../support/processes/child.js';
 import { machineTime } from '../../support/processes/machine-time.js';
 import { loopbackHosts } from '../../support/processes/process-group.js';
 import type { Repair } from '../../support/simulated-group.js';
-import { eventually, GROUP, type Hosts, request, seedOf } from './hosts.js';
+import { eventually, GROUP, type Hosts, nodeAddressOf, request } from './hosts.js';
 
 export const POD_ADDRESSES = loopbackHosts(60);
-export const NODES = [0, 1, 2];
+const FIVE = POD_ADDRESSES.slice(0, 5);
+export const KEEPERS = FIVE.slice(0, 3);
+const [FOURTH, FIFTH] = FIVE.slice(3) as [string, string];
+/** How long the address of a keeper is unresponsive while its pod moves. */
+const MOVE_MS = 3_000;
 const HOSTS = 4;
 const PROBE_MS = 500;
 
@@ -24,22 +28,22 @@ export type Return = 'restart' | 'move';
 export class Pods {
   /** The hosts that the load balancer sends requests to. */
   ready: readonly string[] = [];
-  /** Of a listening node, from SIGTERM to its exit. */
+  /** Of a keeper, from SIGTERM to its exit. */
   longestStopMs = 0;
   readonly #hosts: Hosts;
   readonly #folder: string;
   /** The oldest is used first. */
-  readonly #free: { readonly address: string; readonly repair?: Repair }[] = POD_ADDRESSES.map((address) => ({
+  readonly #free: { readonly address: string; readonly repair?: Repair }[] = POD_ADDRESSES.slice(
+    FIVE.length,
+  ).map((address) => ({
     address,
   }));
-  readonly #nodeAddresses = NODES.map(() => this.#newAddress());
-  readonly #agents: AgentProcess[] = [];
+  readonly #agents = new Map<string, AgentProcess>();
   readonly #hostAddresses = new Set<string>();
 
   constructor(hosts: Hosts, folder: string) {
     this.#hosts = hosts;
     this.#folder = folder;
-    hosts.seeds = this.#nodeAddresses;
   }
 
   get hostAddresses(): string[] {
@@ -55,24 +59,30 @@ export class Pods {
     }, PROBE_MS);
     try {
       const hosts = Array.from({ length: HOSTS }, () => this.#startHost());
-      await Promise.all([...hosts, ...NODES.map((node) => this.#startNode(node))]);
+      await Promise.all([...hosts, ...KEEPERS.map((keeper) => this.#startKeeper(keeper, KEEPERS))]);
       return await story();
     } finally {
       clearInterval(probes);
     }
   }
 
-  /** Does without `minReadySeconds`. */
-  async deployNodes(): Promise<void> {
-    for (const node of NODES) {
-      const agent = this.#agents[node] as AgentProcess;
-      const from = machineTime();
-      await this.#hosts.group.shutDown(agent);
-      this.longestStopMs = Math.max(this.longestStopMs, machineTime() - from);
-      if (agent.process.exitCode !== 0)
-        throw new Error(`a listening node has ended with ${agent.process.exitCode}`);
-      await this.#bringBack(node, 'move');
+  /** Gives the first three keepers this list. It does without `minReadySeconds`. */
+  async deployKeepers(list: readonly string[] = KEEPERS): Promise<void> {
+    for (const keeper of KEEPERS) {
+      await this.#stopKeeper(keeper);
+      await this.#bringBack(keeper, 'move', list);
     }
+  }
+
+  async growToFive(): Promise<void> {
+    await this.#startKeeper(FOURTH, FIVE);
+    await this.deployKeepers(FIVE);
+    await this.#startKeeper(FIFTH, FIVE);
+  }
+
+  async shrinkToThree(): Promise<void> {
+    await this.deployKeepers();
+    for (const keeper of [FOURTH, FIFTH]) await this.#stopKeeper(keeper);
   }
 
   /** An old host stops once a new one is ready, and the next new one starts meanwhile. */
@@ -86,9 +96,16 @@ export class Pods {
     await stopped;
   }
 
-  async killNode(node: number, how: Return): Promise<void> {
-    await this.#hosts.group.kill(this.#agents[node] as AgentProcess);
-    await this.#bringBack(node, how);
+  async killKeeper(keeper: string, how: Return): Promise<void> {
+    await this.#hosts.group.kill(this.#agentOf(keeper));
+    await this.#bringBack(keeper, how, KEEPERS);
+  }
+
+  /** Takes the address of a keeper or of a host. */
+  async pause(address: string, ms: number): Promise<void> {
+    const resume = this.#hosts.group.pause(this.#agents.get(address) ?? this.#hosts.at(address));
+    await sleep(ms);
+    resume();
   }
 
   async killHost(host: string, how: Return): Promise<void> {
@@ -97,37 +114,39 @@ export class Pods {
     await this.#startHost(how === 'move' ? undefined : host);
   }
 
-  async #bringBack(node: number, how: Return): Promise<void> {
-    if (how === 'move') {
-      this.#release(this.#nodeAddresses[node] as string);
-      this.#nodeAddresses[node] = this.#newAddress();
-    }
-    await this.#startNode(node);
+  #agentOf(keeper: string): AgentProcess {
+    return this.#agents.get(keeper) as AgentProcess;
   }
 
-  async #startNode(node: number): Promise<void> {
-    const host = this.#nodeAddresses[node] as string;
+  async #stopKeeper(keeper: string): Promise<void> {
+    const [agent, from] = [this.#agentOf(keeper), machineTime()];
+    await this.#hosts.group.shutDown(agent);
+    this.longestStopMs = Math.max(this.longestStopMs, machineTime() - from);
+    if (agent.process.exitCode !== 0) throw new Error(`a keeper has ended with ${agent.process.exitCode}`);
+  }
+
+  async #bringBack(keeper: string, how: Return, list: readonly string[]): Promise<void> {
+    if (how === 'move') await sleep(MOVE_MS, this.#hosts.group.cutOff(keeper)).then((repair) => repair());
+    await this.#startKeeper(keeper, list);
+  }
+
+  async #startKeeper(host: string, list: readonly string[]): Promise<void> {
+    const name = `keeper-${FIVE.indexOf(host)}`;
     const flags = [
-      ...this.#nodeAddresses.map((address) => `--seed=${seedOf(address)}`),
+      ...list.map((address) => `--keeper=${nodeAddressOf(address)}`),
       ...[`--group=${GROUP}`, `--secret-file=${this.#hosts.secretFile}`, '--require-identity'],
-      ...[
-        '--quorum=2',
-        '--max-lease=10s',
-        `--data=${join(this.#folder, `node-${node}`)}`,
-        `--name=node-${node}`,
-        '--log-level=info',
-      ],
+      ...['--max-lease=10s', `--data=${join(this.#folder, name)}`, `--name=${name}`, '--log-level=info'],
     ];
-    const stderr = openSync(join(this.#folder, `node-${node}.log`), 'a');
+    const stderr = openSync(join(this.#folder, `${name}.log`), 'a');
     const agent = await this.#hosts.group.startAgent(flags, {
       host,
-      listen: seedOf(host),
+      listen: nodeAddressOf(host),
       stderr,
       execArgv: CROWDED,
     });
     closeSync(stderr);
-    this.#agents[node] = agent;
-    await eventually(`node ${node} to be ready`, async () => (await request(`${agent.http}/v1/health`)).ok);
+    this.#agents.set(host, agent);
+    await eventually(`${name} to be ready`, async () => (await request(`${agent.http}/v1/health`)).ok);
   }
 
   async #startHost(host = this.#newAddress()): Promise<void> {

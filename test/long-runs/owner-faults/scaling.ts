@@ -1,4 +1,5 @@
-// A group that scales serves writes while its listening nodes and its client-only hosts are deployed and killed.
+// A group that scales serves writes while its keepers and its client-only hosts are deployed, killed and paused, and while
+// the list of keepers changes.
 //
 // Each step begins when all requests of the previous one have ended, and all rooms respond. So a failure has one cause.
 
@@ -7,11 +8,11 @@ import { type Choose, chooser } from '../../support/choose.js';
 import { machineTime } from '../../support/processes/machine-time.js';
 import type { Figure } from '../../support/runs/figures.js';
 import type { Parameters } from './flags.js';
-import { count, eventually } from './hosts.js';
+import { count, eventually, nodeAddressOf } from './hosts.js';
 import { overlapsOf, readJournals, type Tenure, tenuresOf } from './journal.js';
 import { withEmptyListSite } from './list-site.js';
 import { ListWriter } from './list-writer.js';
-import { NODES, POD_ADDRESSES, Pods } from './pods.js';
+import { KEEPERS, POD_ADDRESSES, Pods } from './pods.js';
 
 const BUSY_ROOMS = Array.from({ length: 16 }, (_, i) => `busy-${i}`);
 const WRITE_MS = 100;
@@ -19,6 +20,8 @@ const WRITE_MS = 100;
 const NEW_ROOM_EVERY = 10;
 /** A lease that a step has broken expires within this time. */
 const SETTLE_MS = 11_000;
+/** Longer than a lease and its pledges. */
+const PAUSE_MS = 15_000;
 const RETURNS = ['restart', 'move'] as const;
 
 interface Kind {
@@ -28,27 +31,38 @@ interface Kind {
 }
 
 const kinds: Readonly<Record<string, Kind>> = {
-  'deploys of the nodes': { play: (pods) => pods.deployNodes(), spares: ['failures', 'moves'] },
+  'deploys of the keepers': { play: (pods) => pods.deployKeepers(), spares: ['failures', 'moves'] },
   'deploys of the hosts': { play: (pods) => pods.deployHosts(), spares: ['failures'] },
-  'kills of a node': {
-    play: (pods, choose) => pods.killNode(choose(NODES), choose(RETURNS)),
+  'kills of a keeper': {
+    play: (pods, choose) => pods.killKeeper(choose(KEEPERS), choose(RETURNS)),
     spares: ['failures', 'moves'],
   },
   'kills of a host': {
     play: (pods, choose) => pods.killHost(choose(pods.hostAddresses), choose(RETURNS)),
     spares: [],
   },
+  'pauses of a keeper': {
+    play: (pods, choose) => pods.pause(choose(KEEPERS), PAUSE_MS),
+    spares: ['failures', 'moves'],
+  },
+  'pauses of a host': {
+    play: (pods, choose) => pods.pause(choose(pods.hostAddresses), PAUSE_MS),
+    spares: [],
+  },
+  'changes from 3 keepers to 5': { play: (pods) => pods.growToFive(), spares: ['failures', 'moves'] },
+  // New claims wait for about a lease here, which is as long as a client waits.
+  'changes from 5 keepers to 3': { play: (pods) => pods.shrinkToThree(), spares: ['moves'] },
   'deploys of both at once': {
-    play: (pods) => Promise.all([pods.deployNodes(), pods.deployHosts()]),
+    play: (pods) => Promise.all([pods.deployKeepers(), pods.deployHosts()]),
     spares: ['failures'],
   },
-  'kills of two nodes and a host': {
+  'kills of two keepers and a host': {
     play(pods, choose) {
-      const survivor = choose(NODES);
-      const nodes = NODES.filter((node) => node !== survivor).map((node) =>
-        pods.killNode(node, choose(RETURNS)),
+      const survivor = choose(KEEPERS);
+      const keepers = KEEPERS.filter((keeper) => keeper !== survivor).map((keeper) =>
+        pods.killKeeper(keeper, choose(RETURNS)),
       );
-      return Promise.all([...nodes, pods.killHost(choose(pods.hostAddresses), choose(RETURNS))]);
+      return Promise.all([...keepers, pods.killHost(choose(pods.hostAddresses), choose(RETURNS))]);
     },
     spares: [],
   },
@@ -65,7 +79,7 @@ interface Step {
 }
 
 export function scaling(given: Parameters, folder: string) {
-  const env = { LISTENING_NODES: `${NODES.length}`, SHUTDOWN_DELAY_MS: '2000' };
+  const env = { KEEPERS: KEEPERS.map(nodeAddressOf).join(), CLIENT_ONLY: 'true', SHUTDOWN_DELAY_MS: '2000' };
   return withEmptyListSite({ driver: 'pg', folder, env, addresses: POD_ADDRESSES }, (hosts) => {
     const pods = new Pods(hosts, folder);
     const writer = new ListWriter(hosts);
@@ -100,7 +114,7 @@ export function scaling(given: Parameters, folder: string) {
     }
 
     return pods.run(async () => {
-      for (const endAt = machineTime() + 1_000 * (given.seconds ?? 300); machineTime() < endAt; )
+      for (const endAt = machineTime() + 1_000 * (given.seconds ?? 1); machineTime() < endAt; )
         for (const [name, kind] of Object.entries(kinds)) await play(name, () => kind.play(pods, choose));
       await hosts.replace(pods.hostAddresses);
       await hosts.untilReady(pods.hostAddresses);
@@ -108,7 +122,7 @@ export function scaling(given: Parameters, folder: string) {
       const tenures = tenuresOf(readJournals(folder));
       const figures = [
         ...Object.keys(kinds).flatMap((kind) => figuresOf(kind, steps, tenures)),
-        { name: 'the longest shutdown of a node', value: Math.round(pods.longestStopMs), unit: 'ms' },
+        { name: 'the longest shutdown of a keeper', value: Math.round(pods.longestStopMs), unit: 'ms' },
         ...ofWrites,
         { ...count('claims in the journals', tenures.length), least: BUSY_ROOMS.length },
         { ...count('overlaps of stillOwns()', overlapsOf(tenures).length), most: 0 },

@@ -1,14 +1,11 @@
-// A node with actors, in real or virtual time. An actor runs from its won claim until `lost` aborts.
+// A node with actors. An actor runs from its won claim until `lost` aborts.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClaimResult, Disgover } from '../../../src/index.js';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
-import { claimOptions, forEach } from './claims.js';
+import { machineTime } from '../../support/processes/machine-time.js';
+import { forEach } from './claims.js';
 import type { Entry } from './journal.js';
-
-export interface Clock {
-  now(): number;
-  sleep(ms: number): Promise<unknown>;
-}
 
 export interface Load {
   readonly names: readonly string[];
@@ -22,19 +19,15 @@ const FIRST_CLAIMS = 10;
 
 export class ActorHost {
   readonly #node: Disgover;
-  readonly #clock: Clock;
   readonly #write: (entry: Entry) => void;
-  readonly #leaseMs: number;
   readonly #running = new Map<string, ClaimResult>();
   /** The call that is under way for each name. A name has one at a time. */
   readonly #calls = new Map<string, 'claim' | 'release'>();
   #isClosing = false;
 
-  constructor(node: Disgover, clock: Clock, write: (entry: Entry) => void, leaseMs = 0) {
+  constructor(node: Disgover, write: (entry: Entry) => void) {
     this.#node = node;
-    this.#clock = clock;
     this.#write = write;
-    this.#leaseMs = leaseMs;
   }
 
   claimAll(names: readonly string[], width?: number): Promise<void> {
@@ -55,30 +48,30 @@ export class ActorHost {
       if (kind < 6) void this.#find(draw(names));
       else if (kind < 9) void this.#claim(draw(names));
       else void this.#release(draw([...this.#running.keys()]));
-      await this.#clock.sleep(1_000 / rate);
+      await sleep(1_000 / rate);
     }
   }
 
-  close(options?: { readonly withdraw: boolean }): Promise<void> {
+  close(): Promise<void> {
     this.#isClosing = true;
-    return this.#node.close(options);
+    return this.#node.close();
   }
 
   async #claim(name: string): Promise<void> {
     if (this.#running.has(name) || this.#calls.has(name)) return;
     this.#calls.set(name, 'claim');
-    const claim = await this.#node.claim({ name }, claimOptions(this.#leaseMs)).catch((error) => {
+    const claim = await this.#node.claim({ name }).catch((error) => {
       if (error.code === 'ERR_BAD_OPTION') throw error;
-      if (!this.#isClosing) this.#write({ type: 'claim rejected', name, at: this.#clock.now() });
+      if (!this.#isClosing) this.#write({ type: 'claim rejected', name, at: machineTime() });
     });
     this.#calls.delete(name);
     if (!claim?.isMine || claim.lost.aborted) return;
     this.#running.set(name, claim);
-    this.#write({ type: 'started', name, at: this.#clock.now() });
+    this.#write({ type: 'started', name, at: machineTime() });
     claim.lost.addEventListener('abort', () => {
       const isWanted = this.#isClosing || this.#calls.get(name) === 'release';
       this.#running.delete(name);
-      this.#write({ type: isWanted ? 'stopped' : 'lost', name, at: this.#clock.now() });
+      this.#write({ type: isWanted ? 'stopped' : 'lost', name, at: machineTime() });
     });
   }
 
@@ -86,17 +79,17 @@ export class ActorHost {
     const claim = this.#running.get(name);
     if (claim === undefined || this.#calls.has(name)) return;
     this.#calls.set(name, 'release');
-    // A host that closes or is cut off may fail to tell the holders.
+    // A host that closes or is cut off may fail to tell the keepers and the holders.
     await claim.release().catch(() => {});
     this.#calls.delete(name);
   }
 
   async #find(name: string): Promise<void> {
-    const askedAt = this.#clock.now();
+    const askedAt = machineTime();
     const type = await this.#node.find({ name }, { fresh: true }).then(
       (contact) => (contact === undefined ? 'not found' : 'found'),
       () => 'find rejected' as const,
     );
-    if (!this.#isClosing) this.#write({ type, name, askedAt, at: this.#clock.now() });
+    if (!this.#isClosing) this.#write({ type, name, askedAt, at: machineTime() });
   }
 }

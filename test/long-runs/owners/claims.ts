@@ -1,6 +1,6 @@
 // Names and claims for the nodes of a run.
 
-import type { ClaimOptions, Disgover } from '../../../src/index.js';
+import type { Disgover } from '../../../src/index.js';
 
 export const REPLICAS = 3;
 /** A host makes this many calls at once. With many more, processes that share two cores time out. */
@@ -8,11 +8,6 @@ const IN_FLIGHT = 64;
 
 export function namesOf(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `cart-${i}`);
-}
-
-/** `leaseMs`: 0 for no lease. */
-export function claimOptions(leaseMs: number): ClaimOptions {
-  return leaseMs > 0 ? { leaseMs } : {};
 }
 
 /** Makes the call for each name, `width` at a time. */
@@ -29,9 +24,9 @@ export async function forEach(
 }
 
 /** Claims names that have no owner. @throws Error if a claim loses. */
-export function own(node: Disgover, names: readonly string[], leaseMs = 0): Promise<void> {
+export function own(node: Disgover, names: readonly string[]): Promise<void> {
   return forEach(names, async (name) => {
-    const { isMine } = await node.claim({ name }, claimOptions(leaseMs));
+    const { isMine } = await node.claim({ name });
     if (!isMine) throw new Error(`the claim of the new name ${name} has lost`);
   });
 }

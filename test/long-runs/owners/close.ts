@@ -1,4 +1,4 @@
-// A host with many claims closes among 20 nodes. Each node is a process, and they talk over TCP.
+// A host with many claims closes among 20 nodes, three of which are keepers. Each node is a process, and they talk over TCP.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
@@ -7,23 +7,20 @@ import { ProcessGroup } from '../../support/processes/process-group.js';
 import type { Figure } from '../../support/runs/figures.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
-import { HostProcess } from './host-process.js';
+import { HostProcess, KEEPERS } from './host-process.js';
 
 const NODES = 20;
 const SETTLE_MS = 5_000;
-/** Well below the 5 s for which a claim waits if it meets the closed host's copy. */
+/** Well below the 5 s for which a claim waits if the closed host's pledge is left. */
 const AT_ONCE_MS = 2_500;
 
-export async function close({ claims, drawn, seed }: Parameters): Promise<Figure[]> {
+export async function close({ claims, drawn, lease, seed }: Parameters): Promise<Figure[]> {
   const group = new ProcessGroup();
   const hosts: HostProcess[] = [];
   try {
-    while (hosts.length < NODES) {
-      const host = await HostProcess.load(group);
-      const seeds = hosts.slice(0, 2);
-      hosts.push(host);
-      await host.start(seeds);
-    }
+    while (hosts.length < NODES) hosts.push(await HostProcess.load(group));
+    const options = await HostProcess.startKeepers(hosts.slice(0, KEEPERS), lease);
+    for (const host of hosts.slice(KEEPERS)) await host.start(options);
     const [owner, others] = [hosts.at(-1) as HostProcess, hosts.slice(0, -1)];
     await sleep(SETTLE_MS);
     await owner.child.call('own', claims);

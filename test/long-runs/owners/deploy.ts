@@ -65,8 +65,7 @@ function storyOf(fleet: Fleet, { hosts, kills, cut }: Parameters): Record<string
   };
   return {
     async start() {
-      await fleet.add(1);
-      await fleet.add(FIRST_HOSTS - 1);
+      await fleet.add(FIRST_HOSTS);
       await fleet.fill(fleet.serving);
       await sleep(PAUSE_MS);
     },
@@ -82,7 +81,7 @@ function storyOf(fleet: Fleet, { hosts, kills, cut }: Parameters): Record<string
         await recover(heirs);
       }
     },
-    // One at a time, because no name is safe if all its holders are killed together.
+    // One at a time, because a find may miss a name if all its holders are killed together.
     async kill() {
       for (let i = 0; i < kills; i++) {
         for (const victim of fleet.some(1)) fleet.kill(victim);

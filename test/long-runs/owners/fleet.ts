@@ -1,4 +1,4 @@
-// The hosts of `deploy` and `quorum`: which of them serve, what they claim and find, and their journals.
+// The hosts of `deploy`, beside three keepers: which of them serve, what they claim and find, and their journals.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,15 +6,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { shuffle } from '../../support/choose.js';
-import type { Cut } from '../../support/processes/firewall.js';
 import { machineTime } from '../../support/processes/machine-time.js';
 import { loopbackHosts, ProcessGroup } from '../../support/processes/process-group.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
-import { HostProcess } from './host-process.js';
+import { HostProcess, KEEPERS } from './host-process.js';
 import { type Journal, journalOf, runningIn } from './journal.js';
+import type { GroupOptions } from './program.js';
 
-const SEEDS = 3;
 /** After each step, this many drawn names are found, and as many others are claimed. */
 const DRAWN = 50;
 /** All hosts together make this many calls of one batch at once, since they share one machine. */
@@ -27,10 +26,9 @@ export interface Member {
 }
 
 export interface FleetOptions extends Pick<Parameters, 'actors' | 'rate' | 'lease' | 'seed'> {
-  /** All processes of the story. */
+  /** All hosts of the story. */
   readonly processes: number;
   readonly hasFirewall: boolean;
-  readonly quorum?: number;
 }
 
 export class Fleet {
@@ -45,13 +43,14 @@ export class Fleet {
   readonly #members: Member[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), 'disgover-owners-'));
   #added = 0;
+  #nodeOptions: GroupOptions | undefined;
 
   constructor(options: FleetOptions) {
     const { actors, processes, hasFirewall, seed } = options;
     this.#options = options;
     this.#names = namesOf(actors);
     this.#random = new SeededRandom(seed);
-    this.#hosts = hasFirewall ? loopbackHosts(processes) : [];
+    this.#hosts = hasFirewall ? loopbackHosts(processes + KEEPERS) : [];
     this.#group = new ProcessGroup({ hosts: this.#hosts, hasOwnSources: true });
   }
 
@@ -76,20 +75,21 @@ export class Fleet {
       writeFileSync(journal, '');
       this.#members.push({ process: await HostProcess.load(this.#group, this.#hosts[i]), journal });
     }
+    const keepers: HostProcess[] = [];
+    for (let i = 0; i < KEEPERS; i++)
+      keepers.push(await HostProcess.load(this.#group, this.#hosts[this.#members.length + i]));
+    this.#nodeOptions = await HostProcess.startKeepers(keepers, this.#options.lease);
   }
 
   /** The nodes of the next processes join at once, and each starts its load. */
   async add(count: number): Promise<Member[]> {
-    const { actors, rate, lease, quorum } = this.#options;
+    const { actors, rate } = this.#options;
     const added = this.#members.slice(this.#added, this.#added + count);
     this.#added += count;
     const start = async ({ process, journal }: Member) => {
       const seed = this.#random.integer(2 ** 32);
-      await process.start(
-        this.some(SEEDS).map((member) => member.process),
-        quorum,
-      );
-      await process.child.call('work', { journal, actors, rate, leaseMs: lease, seed });
+      await process.start(this.#nodeOptions as GroupOptions);
+      await process.child.call('work', { journal, actors, rate, seed });
     };
     await Promise.all(added.map(start));
     this.serving = [...this.serving, ...added];
@@ -114,23 +114,10 @@ export class Fleet {
     const { victim, names } = this.serving
       .map((member) => ({ victim: member, names: runningIn(journalOf(member)) }))
       .reduce((most, one) => (one.names.length > most.names.length ? one : most));
-    await this.whileCutOff([victim], 'drop', ms, (others) => spread(others, 'claimAll', names));
-  }
-
-  /** Separates these hosts from the others for `ms`, and waits for the work that starts then. */
-  async whileCutOff(
-    victims: readonly Member[],
-    how: Cut['how'],
-    ms: number,
-    work: (others: readonly Member[]) => Promise<unknown>,
-  ): Promise<void> {
-    const others = this.serving.filter((member) => !victims.includes(member));
+    const others = this.serving.filter((member) => member !== victim);
     const { dropped } = this.#group;
-    const heal = this.#group.cutOff(
-      victims.map(({ process }) => process.host),
-      { how },
-    );
-    await Promise.all([work(others), sleep(ms).then(heal)]);
+    const heal = this.#group.cutOff(victim.process.host);
+    await Promise.all([spread(others, 'claimAll', names), sleep(ms).then(heal)]);
     if (this.#group.dropped === dropped) throw new Error('the firewall has stopped no packet');
   }
 

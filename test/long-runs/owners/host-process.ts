@@ -1,20 +1,23 @@
 // A run's end of a process that runs `program.ts`.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { Contact } from '../../../src/index.js';
 import { bundled } from '../../support/bundled.js';
+import { freePort } from '../../support/free-port.js';
 import { type Child, CROWDED } from '../../support/processes/child.js';
 import type { ProcessGroup } from '../../support/processes/process-group.js';
-import type { Calls } from './program.js';
+import type { Calls, GroupOptions } from './program.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
+const PROBE_MS = 200;
+const MAX_PROBES = 600;
+
+export const KEEPERS = 3;
 
 export class HostProcess {
   readonly child: Child<Calls>;
   readonly #group: ProcessGroup;
   readonly host: string;
-  /** Set by `start`. */
-  contact!: Contact;
 
   private constructor(group: ProcessGroup, child: Child<Calls>, host: string) {
     this.#group = group;
@@ -31,12 +34,21 @@ export class HostProcess {
     return new HostProcess(group, child, host);
   }
 
-  async start(seeds: readonly HostProcess[], quorum?: number): Promise<void> {
-    this.contact = await this.child.call('start', {
-      host: this.host,
-      seeds: seeds.map(({ contact }) => contact),
-      quorum,
-    });
+  /** Makes these processes the keepers. Resolves to the options of all nodes, once the keepers are ready. */
+  static async startKeepers(processes: readonly HostProcess[], maxLeaseMs: number): Promise<GroupOptions> {
+    const ports = await Promise.all(processes.map(freePort));
+    const options = { keepers: processes.map(({ host }, i) => `tcp://${host}:${ports[i]}`), maxLeaseMs };
+    const keep = async (process: HostProcess, i: number) => {
+      await process.start(options, ports[i]);
+      for (let probes = 0; !(await process.child.call('isReady')); await sleep(PROBE_MS))
+        if (++probes === MAX_PROBES) throw new Error('a keeper has not become ready');
+    };
+    await Promise.all(processes.map(keep));
+    return options;
+  }
+
+  start(options: GroupOptions, port = 0): Promise<void> {
+    return this.child.call('start', { ...options, host: this.host, port });
   }
 
   /** Closes the node and ends the process. Resolves to the milliseconds that `close()` took. */

@@ -1,8 +1,7 @@
-// The process of one host in `deploy`, `quorum` and `close`.
+// The process of one host or keeper.
 
 import { openSync, writeSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Contact, Disgover } from '../../../src/index.js';
+import type { Disgover } from '../../../src/index.js';
 import { exportsOf } from '../../support/built/released.js';
 import { serveCalls } from '../../support/processes/child.js';
 import { machineTime } from '../../support/processes/machine-time.js';
@@ -15,6 +14,16 @@ type Package = typeof import('../../../src/index.js') & typeof import('../../../
 export interface Timed {
   readonly outcome: 'yes' | 'no' | 'rejected';
   readonly ms: number;
+}
+
+export interface GroupOptions {
+  readonly keepers: readonly string[];
+  readonly maxLeaseMs: number;
+}
+
+interface Setup extends GroupOptions {
+  readonly host: string;
+  readonly port: number;
 }
 
 /** Names, and how many of their calls run at once. */
@@ -49,29 +58,21 @@ const calls = {
     loaded = await exportsOf<Package>(folder, ['', '/transports/tcp']);
   },
 
-  async start({
-    host,
-    seeds,
-    quorum,
-  }: {
-    host: string;
-    seeds: readonly Contact[];
-    quorum: number | undefined;
-  }) {
+  async start({ host, port, ...options }: Setup) {
     node = await loaded.Disgover.start({
-      transport: loaded.tcp({ host }),
-      ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
+      transport: loaded.tcp({ host, port }),
       replicas: REPLICAS,
-      ...(quorum !== undefined && { quorum }),
+      ...options,
     });
-    return node.contact;
   },
 
+  isReady: (_: undefined) => node.readiness().isReady,
+
   /** Starts the load. Each entry of the journal is written at once, so that it outlives a kill. */
-  async work(given: { journal: string; actors: number; rate: number; leaseMs: number; seed: number }) {
+  async work(given: { journal: string; actors: number; rate: number; seed: number }) {
     const file = openSync(given.journal, 'a');
     const write = (entry: object) => writeSync(file, `${JSON.stringify(entry)}\n`);
-    actors = new ActorHost(node, { now: machineTime, sleep }, write, given.leaseMs);
+    actors = new ActorHost(node, write);
     void actors.work({ ...given, names: namesOf(given.actors) });
   },
 

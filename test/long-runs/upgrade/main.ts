@@ -1,40 +1,21 @@
-// Every check of the upgrade from the previous release: nodes, agents, the control plane, claims, actors, finds and sets.
+// Every check of the upgrade from the previous release: nodes, agents, the control plane, claims, finds and sets.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Packages, packagesOf } from '../../support/built/released.js';
-import { LEASE_MS } from '../../support/proved/fleet.js';
 import { gate } from '../../support/runs/figures.js';
 import { choices, file, type Given, integer, parametersOf, seed, text } from '../../support/runs/flags.js';
 import { record } from '../../support/runs/results.js';
 import { UsageError } from '../../support/runs/usage-error.js';
-import { trafficFlags } from '../actors/flags.js';
 import { flags as historyFlags } from '../histories/flags.js';
 import { runMixed } from '../histories/mixed.js';
-import { releasedBuild } from '../owners/simulated.js';
 import { rollControlled } from './agents/controlled.js';
 import { openFolders, roll } from './agents/parts.js';
-import { upgradeUnderPosts } from './bodies.js';
+import { ignoreTheStep } from './claims.js';
 import { inOneGroup, keptApart } from './nodes.js';
-import { upgradeOwners } from './owners.js';
-import { upgradeAndBack } from './pledges.js';
-import { rollback } from './rollback.js';
 
-const PARTS = [
-  'nodes',
-  'folders',
-  'rolling',
-  'control',
-  'owners',
-  'pledges',
-  'proved',
-  'finds',
-  'sets',
-  'actors',
-  'rollback',
-  'refused',
-] as const;
+const PARTS = ['nodes', 'folders', 'rolling', 'control', 'claims', 'finds', 'sets', 'refused'] as const;
 type Part = (typeof PARTS)[number];
 
 export const flags = {
@@ -42,9 +23,8 @@ export const flags = {
   released: text('a built clone of a release, or a project that has it installed; default: 0.9.0'),
   refused: text('of refused: the same for release 0.7.0'),
   folders: integer(1, 1_000, 'of folders: old agents that are killed while clients write', 20),
-  seeds: integer(1, 1_000, 'of owners, pledges and proved: runs of each story', 5),
+  seeds: integer(1, 1_000, 'of claims: runs of each story', 6),
   histories: integer(1, 1_000_000, 'of finds and sets: random histories', 100),
-  ...trafficFlags,
   seed: seed(1),
   json: file('where the figures are written'),
 };
@@ -74,8 +54,6 @@ function partsOf(
 ): Record<Part, () => Promise<unknown>> {
   const { old } = packages;
   const seeds = Array.from({ length: given.seeds }, (_, i) => given.seed + i);
-  const pledges = async (options: object) =>
-    upgradeAndBack({ build: await releasedBuild(old), ...options }, seeds);
   const histories = (family: string) => {
     console.log(`${family} / random histories, with half of the nodes new`);
     const args = ['--family', family, '--seed', `${given.seed}`, '--seeds', `${given.histories}`];
@@ -86,16 +64,10 @@ function partsOf(
     folders: () => openFolders(packages, given.folders, given.seed),
     rolling: () => roll(packages, scratch),
     control: () => rollControlled(packages, mkdtempSync(join(scratch, 'control-'))),
-    owners: async () =>
-      gate('owners / a group of two releases', await upgradeOwners(await releasedBuild(old), seeds)),
-    pledges: async () => gate('pledges / the upgrade turns maxLeaseMs on', await pledges({})),
-    proved: async () =>
-      gate('proved / both releases have maxLeaseMs', await pledges({ maxLeaseMs: LEASE_MS })),
+    claims: async () =>
+      gate('claims / deploys that ignore the upgrade step', await ignoreTheStep(old, seeds)),
     finds: () => histories('finds'),
     sets: () => histories('sets'),
-    actors: async () =>
-      gate('actors / small, large and slow bodies', await upgradeUnderPosts(old, given.seed)),
-    rollback: async () => gate('rollback / pauses and kills behind nginx', await rollback(old, given)),
     refused: async () =>
       gate('refused / a release that is too old', await keptApart(packagesOf(given.refused, scratch))),
   };

@@ -3,16 +3,35 @@
 import type { Disgover } from '../../src/index.js';
 import { fail } from '../../test/support/owner-faults.js';
 import { recordWatch } from '../../test/support/record-watch.js';
-import type { Figure } from '../../test/support/runs/figures.js';
+import { type Figure, printFigures, type Run } from '../../test/support/runs/figures.js';
+import { choices, file, type Given, integer, seed } from '../../test/support/runs/flags.js';
+import { record } from '../../test/support/runs/results.js';
 import { summarize } from '../../test/support/runs/stats.js';
-import { SimulatedGroup } from '../../test/support/simulated-group.js';
-import type { Parameters } from './flags.js';
+import { addressOf, KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../../test/support/simulated-group.js';
 
 const IDS = 100;
 const WATCHERS_OF_AN_ID = 3;
+const FAILING_HOSTS = 10;
+const PARTS = ['notices', 'idle'] as const;
 
-/** Each id is registered, changed, moved, ended and registered again. Then its host fails. */
-export async function notices({ nodes: size, seed }: Parameters): Promise<Figure[]> {
+export const flags = {
+  parts: choices(PARTS, 'what is measured', PARTS),
+  nodes: integer(30, 10_000, 'nodes of the largest network', 1_000),
+  seed: seed(1),
+  json: file('where the results are written'),
+};
+
+type Parameters = Given<typeof flags>;
+
+export async function run(parameters: Parameters): Promise<void> {
+  const runs: Record<string, Run> = {};
+  for (const name of parameters.parts) runs[name] = { figures: await { notices, idle }[name](parameters) };
+  printFigures(runs);
+  record(parameters.json, { bench: 'watches', parameters, runs });
+}
+
+/** Each id is registered, changed, moved, unregistered and claimed. Then its owner fails. */
+async function notices({ nodes: size, seed }: Parameters): Promise<Figure[]> {
   const nodes = new SimulatedGroup(seed, {}, { latencyMs: 50 });
   const { runtime } = nodes;
   const times = { change: [] as number[], crash: [] as number[] };
@@ -20,9 +39,11 @@ export async function notices({ nodes: size, seed }: Parameters): Promise<Figure
   let wrong = 0;
   const scenario = async () => {
     await nodes.startMany(size);
+    const { all } = nodes;
+    await nodes.startKeepers(KEEPER_HOSTS, { seeds: [addressOf('node-0')] });
+    const failing: Disgover[] = [];
+    for (let i = 0; i < FAILING_HOSTS; i++) failing.push(await nodes.start(`owner-${i}`, [], WITH_KEEPERS));
     await runtime.sleep(60_000);
-    const all = nodes.some(size);
-    const failing = all.splice(0, 10);
     const pick = () => all[runtime.integer(all.length)] as Disgover;
     const ids = Array.from({ length: IDS }, (_, i) => {
       const name = `cart-${i}`;
@@ -68,7 +89,7 @@ export async function notices({ nodes: size, seed }: Parameters): Promise<Figure
 }
 
 /** The frames of the whole network, less those without watches. */
-export async function idle({ nodes: size, seed }: Parameters): Promise<Figure[]> {
+async function idle({ nodes: size, seed }: Parameters): Promise<Figure[]> {
   const measure = async (count: number, prepare: (nodes: SimulatedGroup) => Promise<() => void>) => {
     const nodes = new SimulatedGroup(seed, { replicas: count > 20 ? 20 : 5 });
     let requests = 0;

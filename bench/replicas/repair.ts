@@ -1,9 +1,11 @@
 // The bytes with which a group repairs its replicas after a join, a close and a crash. It runs in virtual time.
 
+import { idOf } from '../../src/index.js';
 import { forEach, namesOf } from '../../test/long-runs/owners/claims.js';
-import { type Build, current, groupOf, releasedBuild } from '../../test/long-runs/owners/simulated.js';
+import { Disgover, memory } from '../../test/support/built/disgover.js';
+import { exportsOf, packagesOf } from '../../test/support/built/released.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import type { SimulatedGroup } from '../../test/support/simulated-group.js';
+import { SimulatedGroup } from '../../test/support/simulated-group.js';
 import type { Parameters } from './flags.js';
 
 const NODES = 40;
@@ -12,6 +14,9 @@ const SETTLE_MS = 120_000;
 const COUNTED_MS = 180_000;
 const MOST_OVER_RELEASE = 1.25;
 const CHANGED = 'node-7';
+
+const current = { Disgover, memory };
+type Build = typeof current;
 
 interface Change {
   /** Its bytes are not counted. */
@@ -33,7 +38,9 @@ const changes: Record<string, Change> = {
 };
 
 async function bytesAfter(change: Change, build: Build, replicas: number, seed: number): Promise<number> {
-  const nodes = groupOf(seed, replicas);
+  const nodes = new SimulatedGroup(seed, (host) => ({ id: idOf(`${host} of ${seed}`), replicas }), {
+    latencyMs: { min: 2, max: 8 },
+  });
   let bytes = 0;
   await nodes.run(async () => {
     await nodes.startMany(NODES, { build });
@@ -51,7 +58,10 @@ async function bytesAfter(change: Change, build: Build, replicas: number, seed: 
 }
 
 export async function repair({ released, seed, seeds }: Parameters): Promise<Figure[]> {
-  const earlier = released === undefined ? undefined : await releasedBuild(released);
+  const earlier =
+    released === undefined
+      ? undefined
+      : await exportsOf<Build>(packagesOf(released, '').old, ['', '/transports/memory']);
   const figures: Figure[] = [];
   for (const replicas of [3, 20]) {
     const meanKiB = async (change: Change, build: Build) => {

@@ -1,4 +1,4 @@
-// How many actors of live hosts are missed just after a share of 100 nodes has been killed at once.
+// How many names of live hosts are missed just after a share of 100 nodes has been killed at once.
 
 import type { Figure } from '../../test/support/runs/figures.js';
 import { SimulatedGroup } from '../../test/support/simulated-group.js';
@@ -6,7 +6,7 @@ import type { Parameters } from './flags.js';
 
 const NODES = 100;
 const HOSTS = 10;
-const ACTORS = 1_000;
+const NAMES = 1_000;
 
 export async function survival({ seed }: Parameters): Promise<Figure[]> {
   const figures: Figure[] = [];
@@ -17,7 +17,7 @@ export async function survival({ seed }: Parameters): Promise<Figure[]> {
         await nodes.startMany(NODES);
         await nodes.runtime.sleep(60_000);
         const drawn = nodes.some(HOSTS + killed);
-        const names = Array.from({ length: ACTORS }, (_, i) => `cart-${i}`);
+        const names = Array.from({ length: NAMES }, (_, i) => `cart-${i}`);
         await Promise.all(names.map((name, i) => drawn[i % HOSTS]?.register({ name })));
         for (const node of drawn.slice(HOSTS)) nodes.kill(node);
         const found = await Promise.all(
@@ -28,7 +28,7 @@ export async function survival({ seed }: Parameters): Promise<Figure[]> {
               .catch(() => undefined),
           ),
         );
-        const value = (100 * found.filter((contact) => contact === undefined).length) / ACTORS;
+        const value = (100 * found.filter((contact) => contact === undefined).length) / NAMES;
         figures.push({ name: `not found with ${replicas} replicas, ${killed} % killed`, value, unit: '%' });
       });
     }

@@ -1,4 +1,4 @@
-// A rolling upgrade of actors and its rollback, under POSTs with small, large and slow bodies.
+// A rolling deploy of hosts of actors, under POSTs with small, large and slow bodies.
 
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import type { Figure } from '../../support/runs/figures.js';
-import { type RoomProcess, root, withProcesses } from '../actors/processes.js';
-import type { Host } from '../actors/site.js';
 import { journalOf, judge } from '../owners/journal.js';
+import type { Parameters } from './flags.js';
+import { type RoomProcess, withKeepers } from './processes.js';
+import type { Host } from './site.js';
 
 const HOSTS = 3;
 const ROOMS = 20;
@@ -39,14 +40,13 @@ async function post(url: string, number: number, { bytes, parts, pauseMs }: (typ
   return answered;
 }
 
-export function upgradeUnderPosts(old: string, seed: number): Promise<Figure[]> {
-  const places = [old, root, old].flatMap((folder) => Array(HOSTS).fill({ folder }));
-  return withProcesses(places, async (processes) => {
+export function bodies({ seed }: Parameters): Promise<Figure[]> {
+  return withKeepers({ count: 2 * HOSTS }, async (processes, _group, keepers) => {
     const folder = mkdtempSync(join(tmpdir(), 'disgover-rooms-'));
     const [all, serving]: [Host[], Host[]] = [[], []];
     const add = async (process: RoomProcess) => {
       const journal = join(folder, `${process.pid}.journal`);
-      const contact = await process.call('join', { seeds: serving.map((host) => host.contact) });
+      const contact = await process.call('join', { keepers: keepers.addresses });
       const host = { process, contact, journal, url: await process.call('host', journal) };
       for (const list of [all, serving]) list.push(host);
     };

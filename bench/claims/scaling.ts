@@ -1,7 +1,9 @@
 // Client-only hosts of actors under an autoscaler, in virtual time.
 
 import type { Figure } from '../../test/support/runs/figures.js';
-import { LEASE_MS, type Package, Site } from './site.js';
+import { restartKeepers } from './deploys.js';
+import { LEASE_MS } from './simulated.js';
+import { Site } from './site.js';
 import { callDuring, type Traffic } from './site-calls.js';
 
 export interface Sizes extends Traffic {
@@ -14,8 +16,8 @@ const STEP_MS = 200;
 const SETTLE_MS = 2 * LEASE_MS;
 const IDLE_MS = 60_000;
 
-export async function scaling(build: Package, { hosts, ...traffic }: Sizes, seed: number): Promise<Figure[]> {
-  const site = new Site(build, seed);
+export async function scaling({ hosts, ...traffic }: Sizes, seed: number): Promise<Figure[]> {
+  const site = new Site(seed);
   const { runtime } = site.group;
   const [phases, idle]: [Figure[], Figure[]] = [[], []];
   let { counts } = site;
@@ -60,7 +62,7 @@ export async function scaling(build: Package, { hosts, ...traffic }: Sizes, seed
   }
 
   await site.group.run(async () => {
-    await site.start();
+    await site.group.startKeepers();
     await scaleTo(hosts.fewest);
     await measureIdle();
     await underCalls(`up to ${hosts.most} hosts`, () => scaleTo(hosts.most));
@@ -69,7 +71,7 @@ export async function scaling(build: Package, { hosts, ...traffic }: Sizes, seed
     await underCalls(`up to ${hosts.usual}`, () => scaleTo(hosts.usual));
     await measureIdle();
     await underCalls('a blue-green deploy', blueGreen);
-    await underCalls('the listening nodes restart', () => site.restartListening());
+    await underCalls('the keepers restart', () => restartKeepers(site.group));
     await underCalls('a third of the hosts vanish', vanish);
     // The nodes now close without a drain, which loses all actors.
     counts = { ...site.counts };

@@ -1,0 +1,103 @@
+// A large owner and new claims while the keepers restart, and while their list changes.
+
+import type { Figure } from '../../test/support/runs/figures.js';
+import {
+  addressOf,
+  ID_OF_KEY,
+  KEEPER_HOSTS,
+  type SimulatedGroup,
+} from '../../test/support/simulated-group.js';
+import type { Parameters } from './flags.js';
+import {
+  actorsOf,
+  CLIENT_ONLY,
+  LEASE_MS,
+  newGroup,
+  ONE_WAY_MS,
+  startActors,
+  untilReady,
+} from './simulated.js';
+
+const CLAIM_EVERY_MS = 400;
+const MAX_DOWNTIME_MS = 3_000;
+const [FOURTH, FIFTH] = ['keeper-3', 'keeper-4'];
+const FIVE = [...KEEPER_HOSTS, FOURTH, FIFTH];
+
+interface Step {
+  play(group: SimulatedGroup): Promise<void>;
+  /** The gate for the longest claim. */
+  readonly mostMs: number;
+}
+
+const steps: Readonly<Record<string, Step>> = {
+  restarts: { play: (group) => restartKeepers(group), mostMs: 1_000 },
+  reboots: { play: (group) => restartKeepers(group, KEEPER_HOSTS, true), mostMs: 1_000 },
+  'from 3 to 5': {
+    async play(group) {
+      await start(group, FOURTH, FIVE);
+      await restartKeepers(group, FIVE);
+      await start(group, FIFTH, FIVE);
+    },
+    mostMs: 1_000,
+  },
+  'from 5 to 3': {
+    async play(group) {
+      await restartKeepers(group);
+      for (const host of [FOURTH, FIFTH]) await group.take(host).close();
+    },
+    mostMs: 3 * LEASE_MS,
+  },
+};
+
+async function start(group: SimulatedGroup, host: string, list: readonly string[]): Promise<void> {
+  await untilReady(group, await group.start(host, [], { ...ID_OF_KEY, keepers: list.map(addressOf) }));
+}
+
+/** Restarts the first three keepers in turn. With `silent`, a machine does not respond while it is down. */
+export async function restartKeepers(
+  group: SimulatedGroup,
+  list = KEEPER_HOSTS,
+  silent = false,
+): Promise<void> {
+  for (const host of KEEPER_HOSTS) {
+    await group.take(host).close();
+    // The goodbyes arrive before the machine goes down.
+    await group.runtime.sleep(2 * ONE_WAY_MS);
+    group.kill(host, { silent });
+    await group.runtime.sleep(group.runtime.integer(MAX_DOWNTIME_MS));
+    await start(group, host, list);
+  }
+}
+
+export async function deploys({ names, seed }: Parameters): Promise<Figure[]> {
+  const figures: Figure[] = [];
+  await newGroup(seed).run(async (group) => {
+    const { runtime } = group;
+    await group.startKeepers();
+    const owner = actorsOf(await group.start('owner', [], CLIENT_ONLY), 'cart/', false);
+    const claimant = await group.start('claimant', [], CLIENT_ONLY);
+    await startActors(owner, names);
+    let made = 0;
+    const timeClaim = async () => {
+      const from = runtime.now();
+      const claim = await claimant.claim({ name: `new-${made++}` }).catch(() => undefined);
+      const ms = claim?.isMine ? runtime.now() - from : Infinity;
+      await claim?.release().catch(() => {});
+      return ms;
+    };
+    for (const [title, { play, mostMs }] of Object.entries(steps)) {
+      const calls: Promise<number>[] = [];
+      const ended = play(group).then(() => runtime.sleep(2 * LEASE_MS).then(() => true));
+      do calls.push(timeClaim());
+      while (!(await Promise.race([ended, runtime.sleep(CLAIM_EVERY_MS)])));
+      const won = (await Promise.all(calls)).filter(Number.isFinite);
+      figures.push(
+        { name: `${title}: claims won`, value: won.length, unit: '' },
+        { name: '  failed', value: calls.length - won.length, unit: '', most: 0 },
+        { name: '  the longest', value: Math.round(Math.max(...won)), unit: 'ms', most: mostMs },
+        { name: '  actors that the owner has lost', value: names - owner.counters.active, unit: '', most: 0 },
+      );
+    }
+  });
+  return figures;
+}
