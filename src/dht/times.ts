@@ -1,8 +1,6 @@
 // The durations that all nodes must agree on, and how they depend on each other. A duration that only tunes
 // one algorithm stays in that algorithm's file. `limits.ts` has the defaults of options.
 
-import { limits } from '../base/limits.js';
-
 /** How long a holder may keep a watcher's request (a long poll) open. Also how often it pings watched hosts. */
 const pollMs = 3_000;
 
@@ -42,11 +40,10 @@ export const times = Object.freeze({
    * `maxAgeMs` of 30 seconds.
    */
   redeliveryMs: 5_000,
-  /**
-   * The longest pause after which a host may resume its actors. Copies have a third of their lifetime left when they are
-   * republished, so none expires within this time.
-   */
-  longestPauseMs: limits.registrationMs / 6,
+
+  // Claims
+  /** The longest pause after which a host may resume its actors. Keepers keep an expired book for this long. */
+  longestPauseMs: 600_000,
 
   // Watches
   pollMs,

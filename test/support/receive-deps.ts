@@ -57,7 +57,6 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
       hasDialBackFailed: no,
       isDialingBack: no,
     },
-    pool: { now: () => 0, msSinceFrameOf: nothing },
     peers: { onFindNode: nothing },
     joiners: { latestProcessOf: (node) => node, delayReply: nothing },
     portChecks: { isUnreached: no },

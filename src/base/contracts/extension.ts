@@ -66,7 +66,7 @@ export interface Extension {
   find?(id: ContactId): Contact | undefined;
   /** The newest known version of an id, even if `find` omits it. `node.register` creates a newer one. */
   latest?(id: ContactId): Contact | undefined;
-  /** The contact of an id that a living or restarting host has, even if `find` omits it. Watches then ride out a restart. */
+  /** The contact of an id that a living or restarting host has, even if `find` omits it. No claim wins. */
   withheld?(id: ContactId): Contact | undefined;
   /**
    * Checks whether a copy from a holder or from the cache is stale. If you define it, the node accepts the

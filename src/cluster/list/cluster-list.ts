@@ -219,7 +219,7 @@ export class ClusterList {
   }
 
   /**
-   * The contact of an id that is registered, although its host may not confirm
+   * The contact of an id that is withheld from claims: the id is taken, although its host may not confirm
    * that, because the entry is unhealthy or its agent is in a grace period. Implements the extension hook
    * `withheld`.
    */

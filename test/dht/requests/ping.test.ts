@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { Refusal } from '../../../src/base/errors.js';
+import { STILL_LOOKING } from '../../../src/base/keepers.js';
 import type { Question } from '../../../src/base/wire/messages.js';
 import { answerPing } from '../../../src/dht/requests/ping.js';
 import type { Session } from '../../../src/net/session/session.js';
@@ -42,6 +43,12 @@ describe('answerPing', () => {
 
   it('returns no contact for an id that is not hosted', () => {
     expect(answer('other')).to.deep.equal({ type: 'pong', requestId: 7 });
+  });
+
+  it('says that it is no keeper, unless its parts for claims are still being loaded', () => {
+    const [request, deps] = [{ ...ask('any'), asksSeating: true }, receiveDeps(own)];
+    expect(answerPing(request, asker, deps)).to.deep.equal({ type: 'pong', requestId: 7 });
+    expect(answerPing(request, asker, { ...deps, options: { keepers: 'self' } })).to.equal(STILL_LOOKING);
   });
 
   it('answers a question with its own registration, or with a denial', () => {

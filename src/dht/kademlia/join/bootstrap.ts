@@ -125,11 +125,12 @@ export class Bootstrap implements BootstrapView {
     return this.#join.awaitsFirstSeed && !this.isSeedNode(asker);
   }
 
-  /** Replaces the seeds that were passed as an option. @throws DisgoverError `ERR_BAD_SEED`. */
+  /** Replaces the seeds that were passed as an option. The keepers stay seeds. @throws DisgoverError `ERR_BAD_SEED`. */
   setSeeds(seeds: readonly Seed[]): void {
-    const { runtime, transports } = this.#deps.options;
+    const { runtime, transports, keepers } = this.#deps.options;
     const transportNames = transports.map(({ name }) => name);
     const targets = seeds.map((seed) => resolveSeed(seed, transportNames));
+    if (typeof keepers === 'object') targets.push(...keepers);
     this.#join.setSeeds(SEEDS_OPTION_ORIGIN, shuffled(runtime, targets));
   }
 

@@ -150,7 +150,7 @@ export class Peers {
   }
 
   onTick(): void {
-    this.offerConnectedPeers();
+    this.#offerConnectedPeers();
     this.#deps.portChecks?.onTick();
   }
 
@@ -158,7 +158,7 @@ export class Peers {
    * Offers the connected peers that the table lacks again. Their first check may have failed, as when a firewall opens
    * late, and they do not dial again while their sessions last.
    */
-  offerConnectedPeers(): void {
+  #offerConnectedPeers(): void {
     const { pool, routing } = this.#deps;
     for (const session of pool.active()) {
       const peer = session.peer as EncodedContact;

@@ -234,9 +234,9 @@ export class Liveness {
   }
 
   /** Whether the node has been unresponsive for so long that finds no longer count it. */
-  isSilentTooLong(node: EncodedContact, asOf = this.#runtime.now()): boolean {
+  isSilentTooLong(node: EncodedContact): boolean {
     const silence = this.#silenceOf(node);
-    return silence !== undefined && asOf - silence.since >= times.silentNodeMs;
+    return silence !== undefined && this.#runtime.now() - silence.since >= times.silentNodeMs;
   }
 
   /**

@@ -25,11 +25,11 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | '
    * Default `timeoutMs`.
    */
   readonly approachMs?: number;
-  /** How many of the closest nodes that lookup asks. Default: the option `concurrency`. */
-  readonly askedCount?: number;
   /** The closest nodes, if the caller has just heard from them. No lookup is then needed to find them. */
   readonly start?: readonly EncodedContact[] | undefined;
 }
+
+type Approach = ConvergeOptions & { readonly approachMs: number; readonly patienceMs: number };
 
 /**
  * Finds the `count` nodes closest to the target, and sends `query` to all of them at once. Passes their
@@ -82,28 +82,21 @@ function keyOfTarget(target: Target): Key {
 
 /**
  * Returns the `count` closest nodes that a short lookup hears of. Only the closest few (3 by default) have to
- * respond. If `approachMs` is given and runs out, returns the nodes found so far.
- * @throws as `sendToClosestNodes`. A timeout throws only without `approachMs`.
+ * respond. If `approachMs` runs out, returns the nodes found so far.
+ * @throws as `sendToClosestNodes`, except for a timeout.
  */
 async function findClosestNodes(
   lookupRunner: LookupRunner,
   target: Target,
   count: number,
-  {
-    approachMs,
-    askedCount = lookupRunner.alpha,
-    onNodesListed = () => {},
-    signal,
-    patienceMs = lookupRunner.patienceMs,
-  }: ConvergeOptions,
+  { approachMs, onNodesListed = () => {}, signal, patienceMs }: Approach,
 ): Promise<ClosestList<EncodedContact>> {
   const nearest = lookupRunner.nearest(keyOfTarget(target), count);
   onNodesListed(nearest.items);
-  const timeoutMs = approachMs ?? limits.lookupMs;
   const options = {
     signal,
-    count: askedCount,
-    timeoutMs,
+    count: lookupRunner.alpha,
+    timeoutMs: approachMs,
     skipsLate: true,
     patienceMs,
   };
@@ -118,7 +111,7 @@ async function findClosestNodes(
     return false;
   });
   await lookup.catch((error) => {
-    if (approachMs === undefined || error?.code !== 'ERR_LOOKUP_TIMEOUT') throw error;
+    if (error?.code !== 'ERR_LOOKUP_TIMEOUT') throw error;
   });
   return nearest;
 }

@@ -485,7 +485,7 @@ export class Routing implements CheckedTable {
   }
 
   /** Verifies as many waiting nodes as their buckets have room for. Majorities need that: they count only the table. */
-  verifyWaitingNodes(): void {
+  #verifyWaitingNodes(): void {
     for (const key of this.#replacements.oneKeyPerBucket()) {
       const room = this.#deps.k - this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number);
       for (let left = Math.min(room, this.#replacements.countInBucketOf(key)); left > 0; left--)
@@ -634,7 +634,7 @@ export class Routing implements CheckedTable {
       this.#maintenanceAlarm = this.#isClosed ? undefined : this.#scheduleMaintenance();
       this.#deps.events.onTick();
       this.refresh();
-      this.verifyWaitingNodes();
+      this.#verifyWaitingNodes();
     });
   }
 

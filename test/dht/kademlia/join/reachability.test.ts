@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import type { Transport } from '../../../../src/index.js';
 import { memory } from '../../../../transports/memory/index.js';
-import { SimulatedGroup } from '../../../support/simulated-group.js';
+import { RawEnd } from '../../../support/sessions.js';
+import { addressOf, SimulatedGroup } from '../../../support/simulated-group.js';
 import { backlogged, hostAttested } from '../../../support/unattested.js';
 
 function start(nodes: SimulatedGroup, host: string, wrap = (transport: Transport) => transport) {
@@ -52,4 +53,24 @@ describe('the state of a node', () => {
       await nodes.runtime.sleep(40_000);
       expect(states).to.deep.equal(['isolated']);
     }));
+});
+
+describe('the first HELLO of a node to its seed', () => {
+  for (const [what, options, portReport] of [
+    ['asks for a check of its port if it may be a keeper', { keepers: [addressOf('new')] }, 'unchecked'],
+    ['asks for none otherwise', {}, undefined],
+  ] as const)
+    it(what, () =>
+      new SimulatedGroup(1, {}, { latencyMs: 1 }).run(async (nodes) => {
+        const seed = new RawEnd(memory({ network: nodes.network, host: 'seed', port: 1 }));
+        nodes.alsoClose(seed);
+        await seed.listen();
+        await nodes.start('new', ['seed'], options);
+        const [hello] = seed.received;
+        expect([hello?.type, hello?.type === 'hello' && hello.portReport]).to.deep.equal([
+          'hello',
+          portReport,
+        ]);
+      }),
+    );
 });

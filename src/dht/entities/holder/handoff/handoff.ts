@@ -1,8 +1,7 @@
 // Handoff moves copies to new holders when nodes join and leave.
 //
 // Problem: the holders of an id are whichever nodes are closest to it, so they change with the group. A new
-// holder without the copy would report the id as not found. The host's next scheduled republish
-// can be 20 minutes away.
+// holder without the copy would report the id as not found. The host's next republish can be 20 minutes away.
 //
 // Steps:
 // - A joining node fetches the copies that it should now hold from its neighbours (`share.ts`).
@@ -135,12 +134,11 @@ export class Handoff {
   }
 
   /**
-   * Must be called before responding about these ids. If this node is still joining, fetches their copies ahead
-   * of the others, for up to `waitMs`.
-   * @returns why this node may still lack their copies, or `undefined` if it has them all.
+   * If this node is still joining, fetches the id's copies ahead of the others, for up to `waitMs`.
+   * @returns why this node may still lack copies, or `undefined` if it has them all.
    */
-  fetchAhead(ids: readonly ContactId[], waitMs: number): WhyUnsure {
-    const fetching = this.whyUnsure === 'joining' ? this.share.fetchAhead(ids) : undefined;
+  #fetchAhead(id: ContactId, waitMs: number): WhyUnsure {
+    const fetching = this.whyUnsure === 'joining' ? this.share.fetchAhead([id]) : undefined;
     if (fetching === undefined) return this.whyUnsure;
     return Promise.race([fetching, this.#deps.alarms.sleep(waitMs)]).then((hasAllCopies) => {
       // Check the reason again, because this node may have begun to close during the fetch.
@@ -164,7 +162,7 @@ export class Handoff {
     // A contact for the id has arrived but is not stored yet, so "not found" could be wrong. Report `joining`,
     // even if this node joined long ago, because requesters do not rely on a joining node.
     if (this.#deps.holder.hasQueuedAnnounce(id)) return this.whyUnsure ?? 'joining';
-    return this.fetchAhead([id], waitMs);
+    return this.#fetchAhead(id, waitMs);
   }
 
   /**

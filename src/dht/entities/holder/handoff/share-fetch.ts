@@ -60,8 +60,7 @@ export class ShareFetch {
   readonly #peers = new Map<ContactId, Peer>();
   // The peers that are still sending replicas, each with a promise that resolves when it is done.
   readonly #sendingPeers = new Map<Peer, Promise<void>>();
-  // The results of `fetchAhead` by id. They are kept, so that a find or claim that is retried need not fetch
-  // again.
+  // The results of `fetchAhead` by id. They are kept, so that a find that is retried need not fetch again.
   readonly #urgentFetches = new LatestMap<ContactId, Promise<boolean>>(MAX_URGENT_IDS);
   // The ids that are waiting to be fetched ahead of the rest: at most MAX_URGENT_IDS.
   readonly #urgentIds = new Set<ContactId>();

@@ -55,7 +55,7 @@ export class SharedAnnounces {
     const newHolders = otherHoldersIn(first, holders);
     if (newHolders.length + countOf('exited', first) === 0) return areEnough(first);
 
-    // The holders have changed since they voted. Only where every node is a holder do we know the new ones without a lookup.
+    // The holders differ from those in our routing table. Only where every node is a holder do we know the new ones without a lookup.
     const { lookupRunner } = this.#deps;
     const allHolders = [...holders, ...newHolders];
     if (!lookupRunner.isEveryNodeHolder || allHolders.length >= lookupRunner.replicas) return false;
