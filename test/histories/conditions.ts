@@ -6,7 +6,7 @@ import { type Effect, effects, faults } from './faults.js';
 
 /** Options of `SimulatedNetwork`, and the kind of fault for each effect. What a saved history lacks has its default. */
 export interface Conditions extends Partial<Record<Effect, string>> {
-  /** `refused` only at the proved level: behind a firewall that rejects, best-effort claims can have two owners. */
+  /** `refused` only in histories of owners. A find takes a refused connection for the exit of its host. */
   readonly cuts?: DialFailure;
   readonly closedPorts?: DialFailure;
   readonly idleTimeoutMs?: number;

@@ -2,7 +2,6 @@ import { actors } from './actors/family.js';
 import { agents, control } from './agents/family.js';
 import { finds, sets } from './finds/family.js';
 import { owners } from './owners/family.js';
-import { provedActors, provedOwners } from './proved/family.js';
 import type { Family } from './runner.js';
 import { starts } from './starts/family.js';
 
@@ -11,8 +10,6 @@ const all = {
   sets,
   owners,
   actors,
-  'proved-owners': provedOwners,
-  'proved-actors': provedActors,
   agents,
   control,
   starts,

@@ -1,4 +1,5 @@
 import { itAgreesWithItsModel } from '../suite.js';
 import { owners } from './family.js';
 
-describe('owners through deploys, scaling and stalls @slow', () => itAgreesWithItsModel(owners, 15));
+describe('owners of jobs through faults, deploys and changes of the keepers', () =>
+  itAgreesWithItsModel(owners, 40, 2));

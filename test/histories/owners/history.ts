@@ -1,93 +1,118 @@
-// Random histories of hosts that claim names.
+// Random histories of keepers, and of hosts that wait for the same jobs. Most have two bursts of overlapping faults.
 
-import { type Choose, chooser, weighted } from '../../support/choose.js';
+import { type Choose, chooser, oneIn, weighted } from '../../support/choose.js';
 import { conditionsOf } from '../conditions.js';
-import { slowRoundTripsMs } from '../faults.js';
-import { type History, numbered, type PlannedStep, withReports } from '../history.js';
+import { type History, numbered, type PlannedStep } from '../history.js';
 
-/** How often each kind of step comes. */
-const operations = { activate: 2, contend: 3, race: 1, passivate: 3, update: 1 };
-const changes = {
-  'scale in': 4,
-  'scale out': 3,
-  'replace all': 1,
-  overlap: 2,
-  restart: 2,
-  kill: 3,
-  'power loss': 1,
-  busy: 2,
-  backlog: 1,
-  pause: 2,
-  cut: 4,
-  'cut in a claim': 1,
-  split: 2,
-  'last holder': 2,
+const FAULTS = {
+  cut: 2,
+  split: 1,
+  'cut links': 2,
+  pause: 1,
+  'pause many': 1,
+  slow: 1,
+  'slow, then cut': 1,
+  sleep: 2,
+  restart: 1,
+  'restart keepers': 2,
+  'restart behind a cut': 3,
+  'cut after restarts': 1,
+  'lose a minority': 2,
+  'lose all holders': 1,
+  'move an address': 1,
+  register: 1,
+  'change sides': 2,
 };
+const BAD_DEPLOYS = {
+  'stay down': 2,
+  'crash loop': 3,
+  'crash loop beside the owner': 1,
+  'crashing newcomers': 1,
+  'mistyped list': 2,
+  'mistyped lease': 1,
+};
+/** These take the owner away, so that its standbys compete. */
+const OWNER_FAULTS = { cut: 1, split: 1, pause: 2, restart: 1, 'stay down': 1, 'crash loop': 1 };
+const ROUTINES = {
+  release: 2,
+  'rolling deploy': 1,
+  'blue-green deploy': 1,
+  'change the lease': 1,
+  'change the list': 4,
+};
+const PROGRAMS = { claims: 3, actors: 2, 'unannounced actors': 1 };
 
-/** Faults in which the nodes see different things. Most need a quiet group, so a history has one, first or last. */
-const unevenFaults = { 'broken link': 3, sleep: 2, slow: 2, 'quick turns': 2 };
+export type Fault = keyof typeof FAULTS;
+export type BadDeploy = keyof typeof BAD_DEPLOYS;
+export type Routine = keyof typeof ROUTINES;
+export type ProgramName = keyof typeof PROGRAMS;
 
-export type Operation = keyof typeof operations | 'report nodes';
-export type Change = keyof typeof changes;
-export type UnevenFault = keyof typeof unevenFaults | 'blocked port';
-export type Kind = Operation | Change | UnevenFault;
+type Kind = Fault | BadDeploy | Routine;
 
-export interface OwnerHistory extends History<Kind> {
-  readonly nodes: number;
-  readonly replicas: number;
-  readonly arbiter: 'vector-clock' | 'last-write-wins' | 'signed';
-  /** Whether the wall clocks of some hosts are 2 s ahead. */
-  readonly hasSkew: boolean;
-  readonly hasDialOnly: boolean;
-  /** Whether most claims have a `leaseMs`. */
-  readonly hasLeases: boolean;
-  /** Whether nodes have `expect: 1`, so that the group may shrink to one node. */
-  readonly mayBeAlone: boolean;
-  /** Whether all nodes start at once with `expect`, while their network is up to 4 s late. */
-  readonly startsTogether?: boolean;
-  /** The round trip of a slow node. Default 2 s. */
-  readonly slowMs?: number;
+/** How many processes of each role there are at the beginning. */
+interface Shape {
+  readonly keepers: number;
+  readonly hosts?: number;
+  readonly clients?: number;
+  readonly nodes?: number;
+  /** Whether the keepers wait for the jobs too. */
+  readonly keepersClaim?: boolean;
+  /** Each frame takes 20 to 150 ms. */
+  readonly isDistant?: boolean;
 }
 
-export const K = 20;
-/** Enough names that each node holds some, and that some lose several holders at once. */
-export const names = Array.from({ length: 48 }, (_, i) => `cart-${i}`);
-/** Only the end of a history uses these, so no copy of a dead owner excuses a rejection. */
-export const lateNames = Array.from({ length: 16 }, (_, i) => `order-${i}`);
+export interface OwnerHistory extends History<Kind>, Shape {
+  readonly program: ProgramName;
+  readonly replicas: number;
+  /** The `maxLeaseMs` at the beginning. With a longer one, a needless wait for a lease is plainly late. */
+  readonly leaseMs: number;
+  readonly hasDrift: boolean;
+}
 
-const CHANGES = 4;
-const BLOCKED_ONE_IN = 5;
+const SHAPES = { 'keepers claim': 16, 'keepers apart': 17, distant: 5, large: 2 };
 
-/** A change of the group, which may overlap the next one, and then some operations. */
-function roundOf(choose: Choose): PlannedStep<Kind>[] {
-  const change = { kind: choose(weighted(changes)), waitMs: choose([0, 300, 3_000, 12_000, 20_000, 40_000]) };
-  const operation = () => ({ kind: choose(weighted(operations)), waitMs: choose([0, 1_000, 8_000, 30_000]) });
-  return [change, ...Array.from({ length: choose([0, 1, 1, 2]) }, operation)];
+const shapes: Record<keyof typeof SHAPES, (choose: Choose) => Shape> = {
+  'keepers claim': (choose) => ({
+    keepers: choose([3, 3, 3, 5]),
+    hosts: choose([0, 0, 1, 4]),
+    clients: choose([0, 0, 1]),
+    keepersClaim: true,
+  }),
+  'keepers apart': (choose) => ({
+    keepers: choose([1, 3, 3, 3, 5]),
+    ...choose([{ hosts: 2 }, { hosts: 4 }, { clients: 3 }, { hosts: 2, clients: 2 }]),
+  }),
+  distant: (choose) => ({
+    keepers: 3,
+    [choose(['hosts', 'hosts', 'clients'])]: choose([5, 5, 7, 9, 13, 21]),
+    isDistant: true,
+  }),
+  large: (choose) => ({ keepers: 3, hosts: 7, nodes: choose([20, 40, 90]) }),
+};
+
+function stepsOf(shape: Shape, choose: Choose): PlannedStep<Kind>[] {
+  // Many processes cost much processor time, so their histories are short.
+  if (shape.isDistant || shape.nodes) return [{ kind: choose(weighted(OWNER_FAULTS)) }, { kind: 'release' }];
+  const faults = weighted({ ...FAULTS, ...BAD_DEPLOYS });
+  const burst = (): PlannedStep<Kind>[] =>
+    Array.from({ length: choose([1, 2, 3]) }, () => ({
+      kind: choose(faults),
+      waitMs: choose([0, 700, 3_000, 6_000]),
+    }));
+  return [...burst(), { kind: choose(weighted(ROUTINES)) }, ...burst()];
 }
 
 export function historyOf(seed: number): OwnerHistory {
   const choose = chooser(seed);
-  const arbiter = choose(weighted({ 'vector-clock': 6, 'last-write-wins': 1, signed: 1 }));
-  // Signatures make a large group slow.
-  const nodes = choose(arbiter === 'signed' ? [5, 8, 12, 22] : [2, 2, 5, 12, 22, 22, 24, 26]);
-  const hasDialOnly = choose([false, false, false, true]) && nodes > 5;
-  const mayBeAlone = nodes <= 5;
-  const rounds = Array.from({ length: CHANGES }, () => roundOf(choose)).flat();
-  let uneven: PlannedStep<Kind> = { kind: choose(weighted(unevenFaults)), waitMs: choose([20_000, 70_000]) };
-  if (seed % BLOCKED_ONE_IN === 0) uneven = { ...uneven, kind: 'blocked port' };
+  const shape = shapes[choose(weighted(SHAPES))](choose);
   return {
     seed,
-    nodes,
-    // With the default of k replicas, ballots count their votes by another rule.
-    replicas: choose([3, 3, 3, 3, 5, 5, K, K]),
-    arbiter,
-    hasSkew: choose([false, true]) && arbiter !== 'vector-clock',
-    hasDialOnly,
-    hasLeases: choose([false, false, true]) || uneven.kind === 'broken link' || uneven.kind === 'sleep',
-    mayBeAlone,
-    startsTogether: choose([false, true]) && nodes <= K && !hasDialOnly && !mayBeAlone,
-    steps: withReports(seed, numbered(seed, rounds.toSpliced(choose([0, 0, rounds.length]), 0, uneven))),
-    slowMs: choose(slowRoundTripsMs),
-    conditions: conditionsOf(seed),
+    ...shape,
+    program: choose(weighted(PROGRAMS)),
+    replicas: choose([2, 3, 3, 20]),
+    leaseMs: choose([5_000, 5_000, 10_000]),
+    hasDrift: oneIn(choose, 2),
+    conditions: { ...conditionsOf(seed), ...(oneIn(choose, 4) && { cuts: 'refused' }) },
+    steps: numbered(seed, stepsOf(shape, choose)),
   };
 }

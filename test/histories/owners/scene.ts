@@ -1,212 +1,169 @@
-// The state of one history while it runs: its processes, their actors and the model.
+// The processes of one history.
 
 import { createHash } from 'node:crypto';
-import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
-import { signed } from '../../../arbiters/signed.js';
-import { type Disgover, type DisgoverOptions, Identity, idOf } from '../../../src/index.js';
-import { memory } from '../../../transports/memory/index.js';
-import type { HostProcess } from '../../support/host-process.js';
-import { backlogged, hostAttested } from '../../support/unattested.js';
-import { watchPeerRecords } from '../peer-records.js';
+import { DisgoverError, Identity, idOf } from '../../../src/index.js';
+import { type Choose, oneIn } from '../../support/choose.js';
+import { addressOf, type CutOptions, type Repair } from '../../support/simulated-group.js';
+import { hostAttested } from '../../support/unattested.js';
 import { type Print, Scene } from '../scene.js';
-import { type Absence, absencesOf, type Claim, type Host, isRunning, positionOf } from './facts.js';
-import { K, lateNames, names, type OwnerHistory } from './history.js';
-import { Model, REJOIN_MS } from './model.js';
+import { CLOCK_RATES, type Host, type Place, type Role, type Settings } from './facts.js';
+import { withFloatingAddress } from './floating-address.js';
+import type { OwnerHistory } from './history.js';
+import { JOBS, Model } from './model.js';
+import { programs } from './programs.js';
+import { Reach } from './reach.js';
 
-const PORT = 7000;
-const SEEDS = 3;
-const SKEW_MS = 2_000;
-/** A host calls for this long into a cut. Later calls could end after its side has become a group of its own. */
-const CALLS_IN_CUT_MS = 8_000;
-/** After a cut of up to this length, it calls again at once. */
-const SHORT_CUT_MS = 15_000;
-
-/** More addresses than a history uses. */
-const addresses = Array.from({ length: 500 }, (_, i) => `127.1.${i >> 7}.${1 + (i & 127)}`);
-const keyOfNames = new Identity(new Uint8Array(32).fill(7));
-
-/** What a restart or a deploy may keep. */
-export interface Place {
-  readonly address: string;
-  readonly key: number;
-  readonly isClientOnly: boolean;
-}
-
-export interface Machine extends Host, Place {
-  readonly process: HostProcess;
-  readonly seeds: readonly Machine[];
-  /** The names for which a call runs. A process makes one call for a name at a time. */
-  readonly calling: Set<string>;
-  /** Set when the node has started. */
-  node: Disgover;
-  /** Whether a step is about to stop it, so that no other step does. */
-  isLeaving: boolean;
-}
-
-/** A won claim, and what its owner can do with it. */
-export interface Actor {
-  readonly claim: Claim;
-  readonly machine: Machine;
-  readonly lost: AbortSignal;
-  stillOwns(): boolean;
-  update(): Promise<unknown>;
-  release(): Promise<boolean>;
-}
+const DISTANT_MS = { least: 20, most: 150 };
 
 export class OwnerScene extends Scene<OwnerHistory, Host> {
-  readonly model: Model;
-  /** Every process that has ever begun to start. */
-  readonly machines: Machine[] = [];
-  /** The actors that run. */
-  readonly actors = new Set<Actor>();
-  /** The calls that have not ended. */
-  readonly calls = new Map<Promise<unknown>, Machine>();
-  /** The addresses at which new connections hang. */
-  readonly backlogged = new Set<string>();
-  /** The names whose owners the last change has hit. Rivals prefer them. */
-  hotNames: readonly string[] = names;
+  readonly model: Model = new Model(this);
+  readonly reach: Reach = new Reach(this);
+  /** The processes that have not exited. */
+  hosts: readonly Host[] = [];
+  /** What the next process starts with. */
+  readonly settings: { list: readonly string[]; maxLeaseMs: number; leasesMs: readonly number[] };
+  readonly #machinesByAddress = new Map<string, string>();
+  #started = 0;
   #places = 0;
-  #values = 0;
 
   constructor(history: OwnerHistory, print?: Print) {
     super(history, print);
-    const { replicas, hasSkew, conditions } = history;
-    const hidesExits = (conditions?.closedPorts ?? 'refused') !== 'refused';
-    this.model = new Model({ k: K, replicas, hasSkew, hidesExits }, [...names, ...lateNames], () => this.now);
+    const { keepers, leaseMs } = history;
+    const list = Array.from({ length: keepers }, () => this.newPlace('keeper').address);
+    this.settings = { list, maxLeaseMs: leaseMs, leasesMs: [leaseMs, leaseMs, 0.6 * leaseMs] };
+    const { least, most } = DISTANT_MS;
+    if (history.isDistant) this.network.latencyMs = (random) => least + (most - least) * random();
   }
 
-  get running(): Machine[] {
-    return this.machines.filter(isRunning);
+  get keepers(): Host[] {
+    return this.hosts.filter(({ role }) => role === 'keeper');
   }
 
-  /** The processes that no change has hit at present. */
-  get undisturbed(): Machine[] {
-    return this.running.filter((one) => !one.isLeaving && absencesOf(one, this.now).length === 0);
+  get claimants(): Host[] {
+    return this.hosts.filter(({ claims }) => claims);
   }
 
-  /** The processes whose programs can make a call now. */
-  get callers(): Machine[] {
-    const isFarIntoCut = ({ type, from, to }: Absence) =>
-      type === 'cut' && (to === Infinity ? this.now - from > CALLS_IN_CUT_MS : to - from > SHORT_CUT_MS);
-    return this.running.filter(
-      (one) => !one.process.isPaused && !absencesOf(one, this.now - REJOIN_MS).some(isFarIntoCut),
-    );
+  newPlace(role: Role): Place {
+    return { role, address: `${role}${this.#places++}` };
   }
 
-  actorsAt(machines: readonly Machine[]): Actor[] {
-    return [...this.actors].filter(({ machine }) => machines.includes(machine));
+  override cutOff(machines: readonly string[], options?: CutOptions): Repair {
+    return this.reach.withCut(super.cutOff(machines, options), machines, options);
   }
 
-  newValue(): number {
-    return ++this.#values;
+  override pause(machine: string): Repair {
+    const resume = super.pause(machine);
+    // A stopped machine also cuts off a process that replaces the paused one.
+    return this.history.conditions?.pause === 'stopped-machine'
+      ? this.reach.withCut(resume, [machine])
+      : resume;
   }
 
-  /** An address and a key that no process has had. */
-  newPlace(): Place {
-    const key = this.#places++;
-    return {
-      address: addresses[key] as string,
-      key,
-      isClientOnly: this.history.hasDialOnly && key % 4 === 3,
-    };
+  override slowDown(machine: string, roundTripMs: number): Repair {
+    return this.reach.withDelay(super.slowDown(machine, roundTripMs), machine, roundTripMs);
   }
 
-  /** Signatures take much of the time of a history, so most nodes have only an id. */
-  hasKey({ key, isClientOnly }: Place): boolean {
-    return this.history.arbiter === 'signed' || isClientOnly || key % 8 === 1;
+  hasItsAddress({ address, machine }: Host): boolean {
+    return this.#machinesByAddress.get(address) === machine;
   }
 
-  async start(place: Place, options?: Partial<DisgoverOptions>): Promise<Machine> {
-    const { group, history } = this;
-    const { address: host, key, isClientOnly } = place;
+  /** Starts a process, without waiting for its node. Half of the processes keep the id of their predecessor. */
+  start(
+    { role, address, machine = address, key: formerKey }: Place,
+    choose: Choose,
+    { isDoomed = false, ...mistake }: Partial<Settings> & { readonly isDoomed?: boolean } = {},
+  ): Host {
+    const { group, history, settings } = this;
+    const name = `${address}.${this.#started++}`;
+    const key = formerKey !== undefined && oneIn(choose, 2) ? formerKey : name;
     const secret = createHash('sha256').update(`${history.seed} ${key}`).digest();
-    const identity = this.hasKey(place) ? new Identity(secret) : undefined;
-    const id = identity?.id ?? idOf(`node ${history.seed} ${key}`);
-    group.clockOffsets.set(host, history.hasSkew && this.machines.length % 4 === 1 ? SKEW_MS : 0);
-    const machine = {
-      slot: this.machines.length,
-      address: host,
+    // Signatures take much of the time of a history, so only the node that needs a key has one.
+    const identity = role === 'client' ? new Identity(secret) : undefined;
+    const leaseMs = choose(settings.leasesMs);
+    const rate = choose(history.hasDrift ? Object.values(CLOCK_RATES) : [1]);
+    const { list, maxLeaseMs } = { ...settings, ...mistake };
+    group.clockRates.set(machine, rate);
+    const host: Host = {
+      role,
+      address,
+      machine,
       key,
-      isClientOnly,
-      position: positionOf(Buffer.from(id, 'base64')),
-      absences: [] as Absence[],
-      beganAt: this.now,
-      startedAt: Infinity,
-      stoppedAt: Infinity,
-      hasCrashed: false,
-      isLeaving: false,
-      process: group.processOf(host),
-      seeds: this.#seedsFor(place) as readonly Machine[],
-      calling: new Set(),
-    } as Machine;
-    this.machines.push(machine);
-    this.model.hosts.push(machine);
-    this.model.onChange();
-    this.trace(machine, `starts at ${host} with the id ${id}${isClientOnly ? ', and only dials' : ''}`);
-    machine.node = await group.start(host, [], {
-      ...(identity ? { identity } : { id }),
-      ...this.#optionsOf(machine),
-      ...options,
-    });
-    machine.startedAt = this.now;
-    watchPeerRecords<Machine>(this, machine, this.machines);
-    this.trace(machine, `is ${machine.node.state}`);
-    return machine;
-  }
-
-  /** Gives the nodes seeds that still run, as a name in DNS would. The last node keeps its old ones. */
-  renewSeeds(): void {
-    for (const machine of this.running) {
-      // Nodes that start together were given each other as seeds.
-      const hasLiveSeeds = !this.history.startsTogether && machine.seeds.every(isRunning);
-      if (machine.process.isPaused || hasLiveSeeds) continue;
-      const seeds = this.#seedsFor(machine);
-      if (seeds.length > 0) machine.node.setSeeds(seeds.map(urlOf));
-    }
-  }
-
-  /** Lets a call run beside the next steps. */
-  call(machine: Machine, run: () => Promise<unknown>): void {
-    const running = this.guarded(run).finally(() => this.calls.delete(running));
-    this.calls.set(running, machine);
-  }
-
-  describe({ name, value, host, wonAt, leaseMs, ttlMs }: Claim): string {
-    const terms = `${leaseMs ? `, leaseMs ${leaseMs}` : ''}${ttlMs ? `, ttlMs ${ttlMs}` : ''}`;
-    const holders = this.model.holdersOf(name).map(({ slot }) => slot);
-    return `${name} ${value} (node ${host.slot}, since ${this.secondsOf(wonAt)}${terms}, holders now ${holders})`;
-  }
-
-  protected nameOf({ slot }: Host): string {
-    return `node ${slot}`;
-  }
-
-  #seedsFor({ key }: Place): Machine[] {
-    const present = this.running.filter(
-      (one) => !one.isClientOnly && one.key !== key && absencesOf(one, this.now).length === 0,
-    );
-    const staying = present.filter(({ isLeaving }) => !isLeaving);
-    return (staying.length > 0 ? staying : present).slice(0, SEEDS);
-  }
-
-  #optionsOf(machine: Machine): DisgoverOptions {
-    const { arbiter, replicas, mayBeAlone } = this.history;
-    const { address: host, isClientOnly } = machine;
-    const plain = memory({ network: this.network, host, port: PORT, listen: !isClientOnly });
-    const log = (_fields: object, message: string) => this.trace(machine, `logs: ${message}`);
-    return {
-      // As with TCP, a peer that accepts a link cannot tell whether its other end listens.
-      transport: backlogged(hostAttested(plain), () => this.backlogged.has(host)),
-      seeds: machine.seeds.map(urlOf),
-      k: K,
-      replicas,
-      logger: { debug() {}, info() {}, warn: log, error: log },
-      ...(mayBeAlone && { expect: 1 }),
-      ...(arbiter === 'signed' && signed({ identity: keyOfNames })),
-      ...(arbiter === 'last-write-wins' && lastWriteWins()),
+      name,
+      id: identity?.id ?? idOf(`${history.seed} ${key}`),
+      process: group.processOf(machine),
+      claims: role === 'keeper' ? history.keepersClaim === true : role !== 'node',
+      list,
+      maxLeaseMs,
+      leaseMs,
+      isDoomed,
+      startedAt: this.now,
+      state: 'runs',
     };
+    this.hosts = [...this.hosts, host];
+    this.#machinesByAddress.set(address, machine);
+    const hasOption = role === 'keeper' || (host.claims && oneIn(choose, 2));
+    const how = `${hasOption ? 'keepers' : 'seeds'} ${list}, lease ${leaseMs} of ${maxLeaseMs}, clock rate ${rate}`;
+    if (role !== 'node') this.note(host, `starts as ${key}: ${how}`);
+    void this.guarded(() => this.#run(host, identity, hasOption), host);
+    return host;
+  }
+
+  kill(host: Host, options?: { readonly silent: boolean }): void {
+    if (host.state === 'exited') return;
+    if (host.state === 'runs') this.note(host, options?.silent ? 'vanishes' : 'is killed');
+    host.state = 'exited';
+    this.hosts = this.hosts.filter((other) => other !== host);
+    this.group.kill(host.machine, options);
+  }
+
+  async close(host: Host): Promise<void> {
+    this.note(host, 'closes');
+    host.state = 'closes';
+    await host.started?.program.close();
+    // Its last frames are still under way.
+    await this.sleep(this.history.isDistant ? 2 * DISTANT_MS.most : 20);
+    this.kill(host);
+  }
+
+  /** Waits like the program of the host: longer if that is paused, and for ever if it exits. */
+  sleepAt({ process }: Host, ms: number): Promise<void> {
+    return new Promise((resolve) => process.setTimer(ms, resolve));
+  }
+
+  /** Awaits a call that may reject during a fault. A `DisgoverError` is only traced, and any other error fails the history. */
+  async mayFail(host: Host, call: Promise<unknown>): Promise<void> {
+    await call.catch((error) => {
+      if (error instanceof DisgoverError) this.trace(host, `a call fails: ${error.message}`);
+      else this.fail('exception', host, error.stack);
+    });
+  }
+
+  protected nameOf({ name }: Host): string {
+    return name;
+  }
+
+  /** Without the option `keepers`, the node looks for them among its seeds. */
+  async #run(host: Host, identity: Identity | undefined, hasOption: boolean): Promise<void> {
+    const { role, address, machine, id, list, maxLeaseMs } = host;
+    const plain = this.group.transportOf(machine, { listen: role !== 'client' });
+    const log = (_fields: object, message: string) => this.trace(host, `logs: ${message}`);
+    const node = await this.group.start(machine, hasOption ? [] : list, {
+      ...(identity ? { identity } : { id }),
+      ...(hasOption && { keepers: list.map(addressOf) }),
+      transport: withFloatingAddress(hostAttested(plain), address, this.#machinesByAddress),
+      replicas: this.history.replicas,
+      maxLeaseMs,
+      logger: { debug() {}, info() {}, warn: log, error: log },
+    });
+    const program = programs[host.claims ? this.history.program : 'claims'](this, host, node);
+    host.started = { at: this.now, node, program };
+    const standBy = async (job: string) => {
+      while (host.state === 'runs' && host.claims) await program.standBy(job);
+    };
+    await Promise.all(JOBS.map(standBy)).catch((error) => {
+      // The holders refuse the claims of a node that they cannot dial, which ends even a claim that waits.
+      const isRefused = error.code === 'ERR_DIAL_FAILED' && !this.hasItsAddress(host);
+      if (host.state === 'runs' && !isRefused) throw error;
+    });
   }
 }
-
-export const addressesOf = (places: readonly Place[]) => places.map(({ address }) => address);
-export const urlOf = ({ address }: Place) => `memory://${address}:${PORT}`;

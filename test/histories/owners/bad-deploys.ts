@@ -1,20 +1,17 @@
 // Faults in which processes crash again and again, or start with a wrong value. Each resolves when the group is whole again.
 
 import { oneIn } from '../../support/choose.js';
-import type { Aim } from './faults.js';
+import type { Host, Settings } from './facts.js';
+import { type Aim, canReplace } from './faults.js';
 import type { BadDeploy } from './history.js';
-import { CLIENT, type Host, type Mistake } from './scene.js';
 
 /** Long enough for a late owner to show before the fault ends. */
-const durationOf = ({ scene }: Aim) => 1.5 * scene.leaseMs + 7_000;
-
-const canReplace = ({ scene }: Aim, host: Host | undefined): host is Host =>
-  host?.state === 'runs' && !host.isDoomed && scene.hasItsAddress(host);
+const durationOf = ({ scene }: Aim) => 1.5 * scene.history.leaseMs + 7_000;
 
 async function crashLoop(aim: Aim, host: Host | undefined): Promise<void> {
   const { scene, choose } = aim;
   if (!canReplace(aim, host)) return;
-  const [upMs, downMs] = [choose([0.15, 0.3, 0.6, 0.8]) * scene.leaseMs, choose([300, 1_000])];
+  const [upMs, downMs] = [choose([0.15, 0.3, 0.6, 0.8]) * scene.history.leaseMs, choose([300, 1_000])];
   const endsAt = scene.now + durationOf(aim);
   for (let life = host; ; await scene.sleep(upMs)) {
     scene.kill(life);
@@ -24,21 +21,14 @@ async function crashLoop(aim: Aim, host: Host | undefined): Promise<void> {
   }
 }
 
-/** A newcomer listens if the group has room, even when all its own addresses are in use. Otherwise it is client-only. */
 async function crashAsNewcomer({ scene, choose }: Aim, upMs: number): Promise<void> {
-  const extras = scene.listeners.filter(
-    (host) => !scene.addresses.includes(host.address) || !scene.hasItsAddress(host),
-  );
-  const hasRoom = scene.addresses.length + extras.length + 1 < 2 * scene.settings.quorum;
-  const host = scene.start({ address: scene.newAddress(hasRoom ? 'new' : CLIENT) }, choose, {
-    isDoomed: true,
-  });
+  const host = scene.start(scene.newPlace(choose(['host', 'host', 'client'])), choose, { isDoomed: true });
   await scene.sleep(upMs);
   scene.kill(host, { silent: true });
 }
 
-/** One node is replaced by a process with the mistake, which crashes or closes. The operator repairs that much later. */
-async function mistype(aim: Aim, mistake: Mistake): Promise<void> {
+/** One keeper is replaced by a process with the mistake, which crashes or closes. The operator repairs that much later. */
+async function mistype(aim: Aim, mistake: Partial<Settings>): Promise<void> {
   const { scene, choose, job } = aim;
   const [host] = aim.others;
   if (!canReplace(aim, host) || host.process.isPaused) return;
@@ -78,11 +68,15 @@ export const badDeploys: Record<BadDeploy, (aim: Aim) => Promise<unknown>> = {
       await scene.sleep(500);
     }
     if (oneIn(choose, 2)) scene.model.release(job);
-    await scene.sleep(scene.leaseMs);
+    await scene.sleep(scene.history.leaseMs);
   },
 
-  'mistyped quorum': (aim) => mistype(aim, { quorum: aim.scene.settings.quorum + aim.choose([1, 1, 30]) }),
+  /** The wrong list is always the same, and only one keeper has it, so its majority never runs. */
+  async 'mistyped list'(aim) {
+    const { list } = aim.scene.settings;
+    const others = aim.others.filter(({ address }) => address === list[0]);
+    if (list.length > 1) await mistype({ ...aim, others }, { list: list.with(-1, 'typo') });
+  },
 
-  'mistyped lease': (aim) =>
-    mistype(aim, { maxLeaseMs: aim.scene.settings.maxLeaseMs * aim.choose([2, 60]) }),
+  'mistyped lease': (aim) => mistype(aim, { maxLeaseMs: 2 * aim.scene.settings.maxLeaseMs }),
 };

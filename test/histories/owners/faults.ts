@@ -4,35 +4,35 @@ import { DisgoverError, idOf } from '../../../src/index.js';
 import { type Choose, oneIn, some } from '../../support/choose.js';
 import type { CutOptions, Repair } from '../../support/simulated-group.js';
 import { slowRoundTripsMs } from '../faults.js';
-import { positionOf } from '../owners/facts.js';
+import { type Host, positionOf } from './facts.js';
 import type { Fault } from './history.js';
 import { JOBS } from './model.js';
-import type { Host, ProvedScene } from './scene.js';
+import type { OwnerScene } from './scene.js';
 
 /** What one fault is aimed at. */
 export interface Aim {
-  readonly scene: ProvedScene;
+  readonly scene: OwnerScene;
   readonly choose: Choose;
   readonly job: string;
-  /** Any host, if the job has no owner. */
+  /** Any claimant, if the job has no owner. */
   readonly owner: Host;
-  /** The other listening hosts, in a random order. */
+  /** The keepers other than the owner, in a random order. */
   readonly others: readonly Host[];
 }
 
-/** `undefined` while no process runs. */
-export function aimOf(scene: ProvedScene, choose: Choose): Aim | undefined {
+/** `undefined` while no claimant runs. */
+export function aimOf(scene: OwnerScene, choose: Choose): Aim | undefined {
   const job = choose(JOBS);
-  const any = choose(scene.hosts);
+  const any = choose(scene.claimants);
   const owner = scene.model.ownerOf(job) ?? any;
-  const others = scene.listeners.filter((host) => host !== owner);
+  const others = scene.keepers.filter((host) => host !== owner);
   return owner && { scene, choose, job, owner, others: some(choose, others, others.length) };
 }
 
 const machinesOf = (hosts: readonly Host[]) => hosts.map(({ machine }) => machine);
 const namesOf = (hosts: readonly Host[]) => hosts.map(({ name }) => name).join();
 
-/** Mostly about a lease. After the longest, nodes no longer count the silent ones. */
+/** Mostly about a lease. After the longest, the nodes have dropped the silent ones. */
 const durationOf = ({ choose, owner }: Aim) =>
   oneIn(choose, 16) ? 35_000 : owner.leaseMs * choose([0.5, 0.8, 1.1, 1.5, 2.2]);
 
@@ -66,15 +66,22 @@ async function halt(aim: Aim, host: Host, how: 'pauses' | 'sleeps', ms: number):
   else scene.runtime.setTimer(100, () => scene.model.checkFormerOwners());
 }
 
-async function restart({ scene, choose }: Aim, host: Host, downMs = choose([20, 300, 2_000])): Promise<void> {
-  if (host.state !== 'runs' || host.isDoomed || !scene.hasItsAddress(host)) return;
+export const canReplace = ({ scene }: Aim, host: Host | undefined): host is Host =>
+  host?.state === 'runs' && !host.isDoomed && scene.hasItsAddress(host);
+
+async function restart(aim: Aim, host: Host, downMs = aim.choose([20, 300, 2_000])): Promise<void> {
+  const { scene, choose } = aim;
+  if (!canReplace(aim, host)) return;
   scene.kill(host, { silent: oneIn(choose, 4) });
   await scene.sleep(downMs);
   scene.start(host, choose);
 }
 
-/** A node that claims its own registration needs no ballot, so only the pledges stand in its way. */
-async function register({ scene, job }: Aim, host: Host | undefined, ms: number): Promise<void> {
+/** Another host registers the name of a plain claim. Its own claim of that name still needs the pledges. */
+async function register(aim: Aim): Promise<void> {
+  const { scene, choose, job, owner } = aim;
+  const [host, ms] = [choose(scene.claimants.filter((one) => one !== owner)), durationOf(aim)];
+  if (scene.history.program !== 'claims') return;
   if (host?.started === undefined || host.state !== 'runs' || host.process.isPaused) return;
   const { node } = host.started;
   scene.note(host, `registers ${job} for ${ms} ms, and claims it`);
@@ -85,7 +92,7 @@ async function register({ scene, job }: Aim, host: Host | undefined, ms: number)
     scene.model.onWon(
       host,
       job,
-      await node.claim({ name: job }, { leaseMs: host.leaseMs, signal: over.signal }),
+      await node.claim({ name: job, data: host.name }, { leaseMs: host.leaseMs, signal: over.signal }),
     );
   };
   void scene.mayFail(host, claim());
@@ -99,13 +106,20 @@ async function register({ scene, job }: Aim, host: Host | undefined, ms: number)
 function holdersOf({ scene, job }: Aim): Host[] {
   const placeOf = (id: string) => positionOf(Buffer.from(id, 'base64'));
   const distanceOf = ({ id }: Host) => placeOf(id) ^ placeOf(idOf(job));
-  return scene.listeners
+  return scene.hosts
+    .filter(({ role }) => role !== 'client')
     .sort((a, b) => Number(distanceOf(a) - distanceOf(b)))
     .slice(0, scene.history.replicas);
 }
 
 export const faults: Record<Fault, (aim: Aim) => Promise<unknown>> = {
   cut: (aim) => cut(aim, [aim.owner, ...aim.others.slice(0, aim.choose([0, 0, 1, 2]))], durationOf(aim)),
+
+  /** Each side may have keepers, hosts and holders. */
+  split(aim) {
+    const { scene, choose, owner } = aim;
+    return cut(aim, scene.hosts.filter((host) => host === owner || oneIn(choose, 2)), durationOf(aim));
+  },
 
   'cut links': (aim) =>
     cut(
@@ -134,16 +148,16 @@ export const faults: Record<Fault, (aim: Aim) => Promise<unknown>> = {
   },
 
   /**
-   * The owner's last responses arrive long after the nodes have begun to count its lease. Its round trips grow by steps,
+   * The owner's last responses arrive long after the keepers have begun to count its lease. Its round trips grow by steps,
    * because it would give up on a response that is suddenly late.
    */
   async 'slow, then cut'(aim) {
-    const { scene, choose, owner, others } = aim;
+    const { scene, choose, owner } = aim;
     const { leaseMs } = owner;
     scene.note(owner, `has round trips that grow to ${0.4 * leaseMs} ms`);
     for (const fraction of [0.08, 0.14, 0.2, 0.28, 0.4])
       await lasting(aim, leaseMs * choose([0.7, 0.9]), scene.slowDown(owner.machine, fraction * leaseMs));
-    await Promise.all([cut(aim, [owner], 1.5 * leaseMs), register(aim, others[0], 1.5 * leaseMs)]);
+    await cut(aim, [owner], 1.5 * leaseMs);
   },
 
   /** The machine wakes before its network does. */
@@ -154,6 +168,20 @@ export const faults: Record<Fault, (aim: Aim) => Promise<unknown>> = {
   },
 
   restart: (aim) => restart(aim, aim.owner),
+
+  'restart keepers': (aim) =>
+    Promise.all(aim.others.slice(0, aim.choose([1, 2, 5])).map((host) => restart(aim, host))),
+
+  /** The other keepers are just enough, so each must count. The job may need a new owner meanwhile. */
+  async 'lose a minority'(aim) {
+    const { scene, choose, owner, others } = aim;
+    const lost = others.slice(0, Math.floor((scene.settings.list.length - 1) / 2));
+    const ms = 3 * owner.leaseMs;
+    await Promise.all([
+      ...lost.map((host) => (oneIn(choose, 2) ? restart(aim, host, ms) : halt(aim, host, 'pauses', ms))),
+      oneIn(choose, 2) && scene.sleep(choose([0, 1_000, 3_000])).then(() => restart(aim, owner)),
+    ]);
+  },
 
   'restart behind a cut'(aim) {
     const restarts = aim.others.slice(aim.choose([0, 0, 1]));
@@ -168,56 +196,43 @@ export const faults: Record<Fault, (aim: Aim) => Promise<unknown>> = {
     return Promise.all(holders.map((host) => restart(aim, host, aim.choose([20, 300, 7_000]))));
   },
 
-  /** The owner keeps running, so it counts as a node. In a full group, another node makes room meanwhile. */
+  /** The owner keeps running. A keeper's address must not move like this, since its seat would have two processes. */
   async 'move an address'(aim) {
-    const { scene, choose, owner, others } = aim;
-    const { listeners, addresses } = scene;
-    const isWhole =
-      listeners.length === addresses.length &&
-      listeners.every((host) => host.state === 'runs' && !host.isDoomed && scene.hasItsAddress(host));
-    if (!isWhole || owner.isClientOnly) return;
-    const absent = others.slice(0, listeners.length + 1 < 2 * owner.quorum ? 0 : 1);
-    for (const host of absent) scene.kill(host);
+    const { scene, choose, owner } = aim;
+    if (owner.role !== 'host' || !canReplace(aim, owner)) return;
     scene.note(owner, 'loses its address');
     scene.group.breakLinks(owner.machine);
-    scene.start({ address: owner.address, machine: `after-${owner.name}`, key: owner.key }, choose);
+    scene.start({ ...owner, machine: `after-${owner.name}` }, choose);
     await (oneIn(choose, 3) ? scene.sleep(durationOf(aim)) : cut(aim, [owner], durationOf(aim)));
     scene.kill(owner);
-    for (const host of absent) scene.start(host, choose);
   },
 
-  register: (aim) => register(aim, aim.others[0], durationOf(aim)),
+  register,
 
-  'register behind a cut'(aim) {
-    const ms = durationOf(aim);
-    return Promise.all([cut(aim, [aim.owner], ms), register(aim, aim.others[0], ms)]);
-  },
-
-  /** The restarted nodes come of age while the owner renews at them, so it must have sent them its names again. */
-  async 'register after restarts'(aim) {
+  /** The restarted keepers come of age while the owner renews at them, so it must have sent them its names again. */
+  async 'cut after restarts'(aim) {
     const { scene, owner, others } = aim;
     await Promise.all(others.map((host) => restart(aim, host, 20)));
     await scene.sleep(1.1 * owner.maxLeaseMs);
-    const rival = scene.listeners.find((host) => host !== owner);
-    await Promise.all([cut(aim, [owner], owner.leaseMs), register(aim, rival, owner.leaseMs)]);
+    await cut(aim, [owner], 1.5 * owner.leaseMs);
   },
 
   /**
-   * The node that tips the balance pledges the name to a rival, restarts, and then pledges it to the owner. The rival
-   * still has that node's old response when the owner's pledges expire on its side.
+   * The keeper that tips the balance pledges the name to a rival, restarts, and then pledges it to the owner. The rival
+   * still has that keeper's old response when the owner's pledges expire on its side.
    */
   async 'change sides'(aim) {
     const { scene, choose, owner } = aim;
     const [pivot, ...rest] = aim.others;
     if (pivot === undefined || rest.length === 0) return;
-    const rivals = rest.splice(0, owner.quorum - 1);
+    const standbys = scene.claimants.filter((host) => host !== owner && host.role !== 'keeper');
+    const rivals = [...rest.splice(0, Math.floor(scene.settings.list.length / 2)), ...standbys];
     const [friends, { leaseMs }] = [[owner, ...rest], owner];
     const untilRestartMs = leaseMs * choose([0.55, 0.65, 0.75]);
     const after = (ms: number, fault: () => Promise<void>) => scene.sleep(ms).then(fault);
     await Promise.all([
       cut(aim, [pivot], leaseMs + untilRestartMs, friends),
       after(leaseMs, () => cut(aim, rivals, 1.5 * leaseMs, friends)),
-      after(leaseMs + choose([0, 500, 1_000]), () => register(aim, rivals[0], 1.5 * leaseMs)),
       after(leaseMs + untilRestartMs, () => cut(aim, [pivot], leaseMs - untilRestartMs, rivals)),
       after(leaseMs + untilRestartMs, () => restart(aim, pivot, 20)),
     ]);

@@ -1,16 +1,17 @@
 // Which process can talk to which. This follows from the faults that the history has applied, and never from a node's view.
 
 import type { CutOptions, Repair } from '../../support/simulated-group.js';
-import type { Host, ProvedScene } from './scene.js';
+import type { Host } from './facts.js';
+import type { OwnerScene } from './scene.js';
 
 type IsCut = (from: string, to: string) => boolean;
 
 export class Reach {
-  readonly #scene: ProvedScene;
+  readonly #scene: OwnerScene;
   readonly #cuts = new Set<IsCut>();
-  readonly #delays = new Set<{ readonly machine: string }>();
+  readonly #delays = new Set<{ readonly machine: string; readonly oneWayMs: number }>();
 
-  constructor(scene: ProvedScene) {
+  constructor(scene: OwnerScene) {
     this.#scene = scene;
   }
 
@@ -33,12 +34,17 @@ export class Reach {
 
   /** A machine is slow until its last slow frame has arrived. */
   withDelay(repair: Repair, machine: string, roundTripMs: number): Repair {
-    const delay = { machine };
+    const delay = { machine, oneWayMs: roundTripMs / 2 };
     this.#delays.add(delay);
     return () => {
-      this.#scene.runtime.setTimer(roundTripMs / 2, () => this.#delays.delete(delay));
+      this.#scene.runtime.setTimer(delay.oneWayMs, () => this.#delays.delete(delay));
       repair();
     };
+  }
+
+  /** How much later than usual the frames of the process arrive. */
+  delayMsOf({ machine }: Host): number {
+    return Math.max(0, ...[...this.#delays].map((delay) => (delay.machine === machine ? delay.oneWayMs : 0)));
   }
 
   isHealthy(host: Host): boolean {
