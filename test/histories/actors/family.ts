@@ -1,6 +1,7 @@
-// Hosts run actors through deploys and faults. The changes stay within what a claim with a lease promises.
+// Hosts run actors through deploys and faults. `scene.ts` has the model.
 
 import { type Choose, some } from '../../support/choose.js';
+import { KEEPER_HOSTS, WITH_KEEPERS } from '../../support/simulated-group.js';
 import { slowRoundTripsMs } from '../faults.js';
 import type { Family } from '../runner.js';
 import { deployBadly } from './bad-deploy.js';
@@ -9,14 +10,10 @@ import { type Change, historyOf } from './history.js';
 import { ActorScene, type Host, JOB, LEASE_MS, reasonsOf } from './scene.js';
 
 const names = Array.from({ length: 10 }, (_, i) => `cart-${i}`);
-/** After a cut, the group needs this long to be one network again. */
-const REJOIN_MS = 30_000;
-/** A plain claim, such as the job's, waits this long for a process that has restarted. */
-const STARTING_MS = 10_000;
+/** After its fault, a host may lose its lease for this long. */
+const RECOVERY_MS = LEASE_MS + 2_000;
 /** Longer than the deadline of a call, and than any `idleMs`. */
 const REST_MS = 25_000;
-/** The largest group whose hosts keep their actors after a pause. */
-const K = 20;
 const ROUTINE: readonly Change[] = ['deploy', 'scale out', 'scale in', 'quiet'];
 
 const addressesOf = (hosts: readonly Host[]) => hosts.map(({ address }) => address);
@@ -26,7 +23,6 @@ const leaveAll = (scene: ActorScene, hosts: readonly Host[]) =>
   Promise.all(hosts.map((host) => scene.leave(host)));
 
 async function untilReady(scene: ActorScene, hosts: readonly Host[]): Promise<void> {
-  if (!scene.history.probesNewHosts) return;
   const waiting = () => hosts.filter((host) => reasonsOf(host).length > 0);
   for (let ms = 0; ms < 2 * LEASE_MS && waiting().length > 0; ms += 100) await scene.runtime.sleep(100);
   scene.check(waiting().length === 0, 'a healthy new host stops a deploy', `${addressesOf(waiting())}`);
@@ -48,15 +44,24 @@ async function isolate(
   begin: () => () => void,
 ): Promise<void> {
   for (const host of hosts) host.state = 'cut off';
-  scene.troubledUntil = scene.runtime.now() + forMs + REJOIN_MS;
+  scene.trouble(hosts, forMs + RECOVERY_MS);
   scene.runtime.setTimer(forMs, begin());
-  await scene.runtime.sleep(forMs + REJOIN_MS);
+  await scene.runtime.sleep(forMs + RECOVERY_MS);
   for (const host of hosts) host.state = 'serves';
 }
 
-function cutOff(scene: ActorScene, hosts: readonly Host[], forMs: number): Promise<void> {
-  scene.note(undefined, `${addressesOf(hosts)} cut off for ${forMs} ms`);
-  return isolate(scene, hosts, forMs, () => scene.cutOff(addressesOf(hosts)));
+function cutOff(scene: ActorScene, hosts: readonly Host[], forMs: number, keepers: readonly string[] = []): Promise<unknown> {
+  const side = [...addressesOf(hosts), ...keepers];
+  scene.note(undefined, `${side} cut off for ${forMs} ms`);
+  return Promise.all([isolate(scene, hosts, forMs, () => scene.cutOff(side)), scene.checkTakeover()]);
+}
+
+/** Starts the keeper, and resolves when it is ready. */
+async function startKeeper(scene: ActorScene, address: string): Promise<void> {
+  const node = await scene.group.start(address, [], { ...WITH_KEEPERS, replicas: scene.history.replicas });
+  const isReady = () => node.readiness().reasons.length === 0;
+  for (let ms = 0; ms < 2 * LEASE_MS && !isReady(); ms += 100) await scene.sleep(100);
+  scene.check(isReady(), 'a keeper does not get ready', address);
 }
 
 /** The hosts stop together, for about a lease or longer, and may go on at different times. */
@@ -64,16 +69,16 @@ async function pause(scene: ActorScene, choose: Choose, hosts: readonly Host[]):
   const { runtime } = scene;
   const [forMs, spreadMs] = [choose([4_000, 5_000, 6_000, 6_000, 12_000]), choose([0, 200, 2_000])];
   scene.note(undefined, `the pause lasts ${forMs} to ${forMs + spreadMs} ms`);
-  scene.troubledUntil = runtime.now() + forMs + spreadMs + 2 * LEASE_MS;
-  // A host that has left may still count as a silent node, which is a doubt.
-  const isWholeGroup = hosts.length === scene.hosts.length && hosts.length <= K;
-  scene.keepsActors = isWholeGroup && forMs > LEASE_MS;
+  scene.trouble(hosts, forMs + spreadMs + RECOVERY_MS);
+  // A host that goes on earlier may take the names of the others.
+  scene.keepsActors = hosts.length === scene.serving.length && spreadMs === 0 && forMs > LEASE_MS;
   for (const host of hosts) {
     host.state = 'paused';
     // Only a pause that loses no frames promises to keep the actors.
     const resume = (scene.keepsActors ? scene.group : scene).pause(host.address);
     runtime.setTimer(forMs + spreadMs * runtime.random(), resume);
   }
+  if (hosts.length === 1) await scene.checkTakeover();
   await runtime.sleep(scene.troubledUntil - runtime.now());
   scene.keepsActors = false;
   for (const host of hosts) host.state = 'serves';
@@ -93,8 +98,7 @@ const changes: Record<Change, (scene: ActorScene, choose: Choose) => Promise<unk
     leaveAll(scene, some(choose, scene.serving, Math.min(choose([1, 4, 20]), scene.serving.length - 3))),
   async kill(scene, choose) {
     scene.kill(victimOf(scene, choose));
-    // The check follows 2 s later. The manual promises 13 s, but a refused connection makes it faster.
-    await Promise.all([scene.start(), scene.sleep(scene.network.closedPorts === 'silent' ? 11_000 : 6_000)]);
+    await Promise.all([scene.start(), scene.checkTakeover()]);
   },
   /** The next process has the same address, and the same id or a new one. */
   async restart(scene, choose) {
@@ -102,16 +106,15 @@ const changes: Record<Change, (scene: ActorScene, choose: Choose) => Promise<unk
     const [downMs, id] = [choose([50, 300, 1_000, 3_000]), choose([victim.node.id, undefined])];
     scene.note(victim, `is back after ${downMs} ms, with ${id ? 'its' : 'a new'} id`);
     scene.kill(victim);
-    await scene.runtime.sleep(downMs);
-    await scene.start(victim.address, id);
-    await scene.runtime.sleep(STARTING_MS);
+    await Promise.all([scene.sleep(downMs).then(() => scene.start(victim.address, id)), scene.checkTakeover()]);
   },
   cut: (scene, choose) => cutOff(scene, [victimOf(scene, choose)], choose([2_000, 6_000, 20_000])),
-  /** A minority of up to two hosts, so that each name keeps a holder on the other side. */
+  /** Up to all hosts but one are on the side of a single keeper. */
   split(scene, choose) {
     const victim = victimOf(scene, choose);
     const others = scene.serving.filter((host) => host !== victim);
-    return cutOff(scene, [victim, ...some(choose, others, others.length >= 4 ? 1 : 0)], 20_000);
+    const side = [victim, ...some(choose, others, choose([0, 1, others.length - 1]))];
+    return cutOff(scene, side, 20_000, [choose(KEEPER_HOSTS)]);
   },
   slow(scene, choose) {
     const [victim, ms] = [victimOf(scene, choose), choose(slowRoundTripsMs)];
@@ -126,6 +129,21 @@ const changes: Record<Change, (scene: ActorScene, choose: Choose) => Promise<unk
       scene.runtime.setTimer(1_500, scene.group.pause(address));
       await scene.runtime.sleep(1_700);
     }
+  },
+  async 'restart keepers'(scene, choose) {
+    for (const address of KEEPER_HOSTS) {
+      if (choose([true, false])) await scene.group.take(address).close();
+      scene.group.kill(address, { silent: choose([true, false]) });
+      await scene.sleep(choose([50, 1_000, 3_000]));
+      await startKeeper(scene, address);
+    }
+  },
+  async 'lose a keeper'(scene, choose) {
+    const address = choose(KEEPER_HOSTS);
+    const repair = choose([() => scene.cutOff([address]), () => scene.pause(address)])();
+    await scene.sleep(3 * LEASE_MS);
+    repair();
+    await scene.sleep(RECOVERY_MS);
   },
   block: (scene, choose) => blockUrl(scene, choose, victimOf(scene, choose)),
   'bad deploy': deployBadly,
@@ -154,6 +172,7 @@ export const actors: Family<ActorScene> = {
   sceneOf: (history, print) => new ActorScene(history, print),
 
   async begin(scene) {
+    await Promise.all(KEEPER_HOSTS.map((address) => startKeeper(scene, address)));
     for (let i = 0; i < scene.history.nodes; i++) await scene.start();
   },
 

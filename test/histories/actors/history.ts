@@ -1,4 +1,4 @@
-// Random histories of hosts that run `disgover/actors`, and that all wait for one job.
+// Random histories of hosts that run `disgover/actors`, and that all wait for one job. Three keepers run beside them.
 
 import { chooser } from '../../support/choose.js';
 import { conditionsOf } from '../conditions.js';
@@ -17,6 +17,8 @@ const CHANGES = [
   'busy',
   'pause',
   'pause all',
+  'restart keepers',
+  'lose a keeper',
   'quiet',
 ] as const;
 
@@ -29,8 +31,8 @@ export interface ActorHistory extends History<Change> {
   readonly nodes: number;
   readonly replicas: number;
   readonly idleMs: number;
-  /** Whether new hosts have their urls probed, and deploys wait for that. Saved histories may lack it. */
-  readonly probesNewHosts?: boolean;
+  /** Whether the actors are in the DHT. */
+  readonly announce: boolean;
 }
 
 export function historyOf(seed: number): ActorHistory {
@@ -40,7 +42,7 @@ export function historyOf(seed: number): ActorHistory {
     nodes: choose([3, 5, 5, 8, 22]),
     replicas: choose([3, 3, 5, 20]),
     idleMs: choose([300, 3_000, 15_000]),
-    probesNewHosts: true,
+    announce: choose([true, true, false]),
     conditions: conditionsOf(seed),
     steps: numbered(
       seed,

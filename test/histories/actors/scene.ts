@@ -2,6 +2,7 @@
 //
 // Each actor is a counter that loads its value from a store, and saves it when it stops. The model is one activation
 // and one true count for each name. Only a host that is killed, cut off or paused for about a lease may lose counts.
+// No call fails at another host, and no fault of one keeper costs anything.
 // A paused host learns late of a successor, but its activation gets no more calls, and its `stillOwns` is false.
 // A host whose url is blocked loses nothing, and gives its actors up only if no other host reaches it.
 // A new host is not ready while all others fail to reach it, and every other host is ready in the end.
@@ -11,6 +12,7 @@ import { type Finding, Reachability } from '../../../src/actors/reachability/rea
 import { type Contact, type Disgover, idOf } from '../../../src/index.js';
 import type { SimulatedProcess } from '../../../src/testing/index.js';
 import { type Choose, chooser } from '../../support/choose.js';
+import { WITH_KEEPERS } from '../../support/simulated-group.js';
 import { type Print, Scene } from '../scene.js';
 import type { ActorHistory } from './history.js';
 
@@ -20,6 +22,7 @@ export interface Host {
   readonly node: Disgover;
   readonly counters: Actors<Activation, { address: string }>;
   readonly reachability: Reachability;
+  troubledUntil: number;
   state: 'serves' | 'drains' | 'cut off' | 'paused' | 'closed' | 'killed';
 }
 
@@ -40,6 +43,7 @@ interface Activation extends Ownership {
 
 export const JOB = 'job';
 export const LEASE_MS = 5_000;
+const TAKEOVER_MS = 1.25 * LEASE_MS + 2_000;
 const FAILED_START = new Error('the store is down');
 /** The default of `graceMs`: a stop waits no longer for a running call. */
 const GRACE_MS = 10_000;
@@ -55,7 +59,7 @@ export class ActorScene extends Scene<ActorHistory, Host> {
   openCalls = 0;
   /** Whether the group has only been deployed and scaled. */
   isHealthy = true;
-  /** Calls that begin before this time may fail, and actors may be lost. */
+  /** Until this time, a host that is cut off, slow or paused may fail the calls that reach it. */
   troubledUntil = 0;
   /** Set during a pause that may cost only the actors that call `stillOwns` too early. */
   keepsActors = false;
@@ -82,18 +86,19 @@ export class ActorScene extends Scene<ActorHistory, Host> {
   }
 
   async start(address = `host-${this.#started}`, id?: string): Promise<Host> {
-    const { seed, replicas, idleMs } = this.history;
+    const { seed, replicas, idleMs, announce } = this.history;
     const newId = idOf(`${seed} host-${this.#started++}`);
     const process = this.group.processOf(address);
     const node = await this.group.start(address, [], {
       id: id ?? newId,
-      seeds: this.serving.slice(-3).map((host) => host.node.contact),
+      ...WITH_KEEPERS,
       replicas,
     });
     const counters = actors(node, {
       prefix: 'counter/',
       data: { address },
       idleMs,
+      announce,
       activate: (name, context) => this.#activate(host, name, context),
       deactivate: (actor, { name, reason }) => {
         const mayDrain = host.state !== 'serves' || this.everBlocked.has(host);
@@ -106,9 +111,9 @@ export class ActorScene extends Scene<ActorHistory, Host> {
     );
     const [reachability] = Reachability.allAt(node) as [Reachability];
     reachability.endpoints.add({ ask: (offer) => this.#probe(host, offer), overloadedAt: () => -Infinity });
-    const host: Host = { address, process, node, counters, reachability, state: 'serves' };
+    const host: Host = { address, process, node, counters, reachability, troubledUntil: 0, state: 'serves' };
     this.hosts.push(host);
-    if (this.history.probesNewHosts) reachability.firstCheck.start();
+    reachability.firstCheck.start();
     this.#standBy(host).catch(({ code }) =>
       this.check(code === 'ERR_CLOSED', 'a waiting claim rejects', code),
     );
@@ -147,7 +152,7 @@ export class ActorScene extends Scene<ActorHistory, Host> {
       } catch (error) {
         if (host.state !== 'closed' && host.state !== 'killed')
           return this.check(
-            error === FAILED_START || mayFail(),
+            error === FAILED_START || (mayFail() && calledAt < host.troubledUntil),
             'a call fails',
             `${name} at ${host.address}: ${error}`,
           );
@@ -175,13 +180,26 @@ export class ActorScene extends Scene<ActorHistory, Host> {
     for (const activation of [...this.#activations.values()].flat()) this.#owns(activation);
   }
 
-  /** Some starts fail on purpose, and the seeds are hosts that leave. */
+  /** Some starts fail on purpose. */
   checkNoWarnings(): void {
     for (const { node, address } of this.serving)
-      for (const { code, condition, message } of node.snapshot().warnings) {
-        const isExpected = code === 'ERR_ACTOR_FAILED' || condition === 'seedFailing';
-        this.check(isExpected, `a healthy group warns of ${condition ?? code}`, `${address}: ${message}`);
-      }
+      for (const { code, condition, message } of node.snapshot().warnings)
+        this.check(code === 'ERR_ACTOR_FAILED', `a healthy group warns of ${condition ?? code}`, `${address}: ${message}`);
+  }
+
+  /** Called when a fault hits a host. The others are healthy, so the job must not wait for more than its pledges. */
+  async checkTakeover(): Promise<void> {
+    const from = this.now;
+    await this.sleep(TAKEOVER_MS);
+    const job = this.running.get(JOB);
+    const hasOwner = job !== undefined && !job.host.process.isPaused && this.#owns(job);
+    this.check(hasOwner, 'late owner', `no host runs the job after the fault at ${this.secondsOf(from)}`);
+  }
+
+  /** Calls may fail at these hosts for that long. */
+  trouble(hosts: readonly Host[], ms: number): void {
+    this.troubledUntil = this.now + ms;
+    for (const host of hosts) host.troubledUntil = this.troubledUntil;
   }
 
   check(isRight: boolean, kind: string, detail: string): void {

@@ -82,6 +82,8 @@ export interface AgentHistory extends History<Kind> {
   readonly k: number;
   /** The clocks begin up to an hour apart. */
   readonly hasSkew?: boolean;
+  /** Whether the agent in the first slot is a keeper. Otherwise no claim can win. */
+  readonly hasKeeper?: boolean;
   readonly control?: Control;
 }
 
@@ -108,6 +110,7 @@ export function historyOf(seed: number, length = 40, hasControl = false): AgentH
     programs: choose([0, 1, 2]),
     k: choose([3, 20]),
     hasSkew: seed % 5 === 0,
+    hasKeeper: seed % 3 !== 0,
     ...(hasControl && {
       control: { controllers: choose([1, 2, 3]), joins: choose(['rule', 'manual']), size: choose([2, 3]) },
     }),

@@ -37,6 +37,7 @@ export interface Sent {
 /** What the checks of a value connect to. */
 export const targetsOf = (value: number) => [`127.0.0.1:${value}`, `127.0.0.2:${value}`];
 
+const addressOf = ({ host, port }: Machine) => `memory://${host}:${port}`;
 const rank = ({ data }: Contact) => `${(data as Data)?.priority ?? 0} ${(data as Data)?.port}`;
 const { arbiter: latest, arbiterDefaults } = vectorClock();
 const owner = identityOf('owner');
@@ -110,7 +111,12 @@ export class AgentScene extends Scene<AgentHistory, Machine> {
     this.isNested =
       history.arbiter === 'nested set' || Math.floor(history.seed / arbiterNames.length) % 2 === 1;
     const path = this.isNested ? 'pool.members' : 'members';
-    this.world = new AgentMachines(() => ({ k: history.k, ...arbiters[history.arbiter](path) }), this.group);
+    const optionsOf = (slot: number) => ({
+      k: history.k,
+      ...arbiters[history.arbiter](path),
+      ...(history.hasKeeper && slot === 0 && { keepers: [addressOf(this.world.machines[0] as Machine)] }),
+    });
+    this.world = new AgentMachines(optionsOf, this.group);
     this.model = new Model({
       isGrowing: (key) => this.isGrowing && key.includes('@'),
       now: () => this.now,

@@ -185,7 +185,9 @@ export function checkRejection(
   const { timeline } = scene;
   // Client-only nodes hold nothing, so the last listening node is alone. Without `expect: 1`, it must not report a miss.
   const isAlone = timeline.up.every((one) => one === machine || one.isClientOnly);
-  if (isAlone && ['ERR_NO_NODES', 'ERR_UNCONFIRMED'].includes(error.code)) scene.trace(machine, text);
+  const lacksKeeper = timeline.up.filter((one) => timeline.isSeed(one)).length < scene.history.seeds;
+  if (call.startsWith('claim') && lacksKeeper) scene.trace(machine, text);
+  else if (isAlone && ['ERR_NO_NODES', 'ERR_UNCONFIRMED'].includes(error.code)) scene.trace(machine, text);
   else if (timeline.isCalm(from) || (call.startsWith('find') && timeline.lacksOnlyOne(machine, from)))
     scene.fail('rejection', machine, text);
   else scene.trace(machine, text);
@@ -245,23 +247,27 @@ function checkWatches(scene: FindScene): void {
   }
 }
 
-/** In a calm network, a claim wins only if no living host has the id, and a loser gets a value that a find may. */
+/**
+ * A claim never wins beside another. In a calm network, it wins only if no living host has the id, and a loser gets a
+ * value that a find may.
+ */
 export function checkClaimed(scene: FindScene, own: Registration, from: number, result: ClaimResult): void {
   const { name, host, entry } = own;
+  const rivals = [...scene.registrations].filter((one) => one !== own && one.name === name);
+  const claimant = rivals.find((one) => !one.host.process.isPaused && one.stillOwns?.());
+  if (result.stillOwns() && claimant !== undefined)
+    scene.fail('two owners', host, `${name} ${describe(scene, claimant.entry)}`);
   const view = viewOf(scene, host, name, from, { fresh: true, alive: true });
   if (!view.isCalm) return;
   const others = scene.entriesOf(name).filter((other) => other !== entry);
-  // The holders of two transports vote apart, and a `register` asks no one.
-  const hasRaced = (one: Registration) => !one.isClaim || scene.history.isMixed;
-  const rivals = [...scene.registrations].filter((one) => one !== own && one.name === name);
-  const isOwner = (one: Registration) =>
-    one.entry.endingAt === Infinity && one.entry.sureAt <= (hasRaced(one) ? from - SLACK_MS : scene.now);
+  // A `register` asks no one, so it may race with the claim.
+  const isOwner = ({ isClaim, entry: other }: Registration) =>
+    other.endingAt === Infinity && other.sureAt <= (isClaim ? scene.now : from - SLACK_MS);
   const owner = rivals.find(isOwner);
   if (result.isMine && owner !== undefined)
     scene.fail('claim wins against a living host', host, `${name} ${describe(scene, owner.entry)}`);
   if (result.isMine) return;
-  const mayHaveWon =
-    scene.history.isMixed || others.some((one) => one.calledAt >= from - SLACK_MS && !one.isClaim);
+  const mayHaveWon = others.some((one) => one.calledAt >= from - SLACK_MS && !one.isClaim);
   if (scene.found.has(entry.values[0] as number) && !mayHaveWon) scene.fail('loser was found', host, name);
   compare(scene, host, `claim ${name}`, others, view, result.contact);
 }
@@ -359,13 +365,6 @@ export async function checkSettled(scene: FindScene, choose: Choose): Promise<vo
     if (machine.stoppedAt === Infinity && from < scene.now - MAX_AGE_MS)
       scene.fail('call does not end', machine, text);
   checkWatches(scene);
-  for (const name of names) {
-    const owners = [...scene.registrations].filter(
-      (one) => one.name === name && one.isClaim && one.entry.sureAt < scene.now - MAX_AGE_MS,
-    );
-    if (owners.length > 1)
-      scene.fail('two owners', undefined, owners.map(({ entry }) => describe(scene, entry)).join(', '));
-  }
   // Before the finds, which could tell a host of its rival.
   const settled = [...scene.registrations].filter(({ entry }) => entry.from < scene.now - MAX_AGE_MS);
   for (const { name, host, entry, wasDisplaced } of settled) {

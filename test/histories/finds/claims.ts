@@ -5,7 +5,6 @@ import type { GivenContact } from '../../../src/index.js';
 import type { Choose } from '../../support/choose.js';
 import { checkClaimed, checkGrowth, checkRejection } from './checks.js';
 import { type DirectoryOperation, names } from './history.js';
-import { isSet } from './model.js';
 import { type Action, end, HOUR_MS, numbers } from './operations.js';
 import type { FindScene, Reading, Registration, Watch } from './scene.js';
 import type { Machine } from './timeline.js';
@@ -49,6 +48,7 @@ function claim(scene: FindScene, choose: Choose, name: string, host: Machine): P
     checkClaimed(scene, registration, from, result);
     if (!result.isMine || result.lost.aborted) return lose();
     entry.sureAt = scene.now;
+    registration.stillOwns = result.stillOwns;
     result.lost.addEventListener('abort', () => {
       if (host.stoppedAt <= scene.now || !scene.registrations.has(registration)) return;
       scene.note(host, `has lost ${name} ${value}`);
@@ -62,7 +62,7 @@ export const directoryOperations: Record<DirectoryOperation, Action> = {
   claim(scene, choose) {
     const name = choose(names);
     const hosts = Array.from({ length: choose([1, 1, 2, 3, 5]) }, () => choose(scene.timeline.running));
-    for (const host of isSet(scene.kit.rule) ? [] : new Set(hosts))
+    for (const host of scene.history.hasKeepers ? new Set(hosts) : [])
       if (host) void claim(scene, choose, name, host);
   },
 

@@ -20,7 +20,7 @@ const changes = {
   replace: 1,
   resize: 2,
 };
-/** The steps that not every release can take. One may come before each other step. */
+/** One of these may come before each other step. */
 const recentSteps = { claim: 8, watch: 4, toggle: 1, 'update copies': 1, none: 14 };
 
 export type Operation =
@@ -60,6 +60,8 @@ export interface FindHistory extends History<Kind> {
   readonly isPrefixed?: boolean;
   /** Whether half of the nodes have `strict: false`. */
   readonly hasLenientNodes?: boolean;
+  /** Whether the seeds are keepers. Otherwise no node claims. */
+  readonly hasKeepers?: boolean;
   /** The nodes that join a cluster: all, or three of each four. */
   readonly members?: 'all' | 'most';
 }
@@ -142,6 +144,7 @@ function variantOf(seed: number, weights: Partial<Record<Variant, number>>): Fin
     ...history,
     steps: withReports(seed, steps),
     hasLenientNodes: seed % 8 === 7,
+    hasKeepers: !isSet(kits[history.arbiter].rule),
     isPrefixed: variant === 'prefixed',
     ...(choose([false, true]) && history.k === 20 && !history.replicas && { replicas: choose([4, 5]) }),
   };

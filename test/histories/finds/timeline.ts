@@ -100,7 +100,7 @@ export class Timeline {
     optionsOf: (machine: Machine) => Partial<DisgoverOptions>,
   ): Promise<Machine> {
     const { group, network } = this.#scene;
-    const { seed, seeds, k, replicas } = this.#history;
+    const { seed, seeds, k, replicas, hasKeepers } = this.#history;
     const { slot, address: host, key, transports, isClientOnly } = place;
     const process = group.processOf(host);
     const times = { startedAt: Infinity, stoppedAt: Infinity };
@@ -115,6 +115,8 @@ export class Timeline {
       ...times,
     } as Machine;
     const [type = ''] = transports;
+    const seedHosts = addresses.slice(0, seeds);
+    const urlOf = (other: string) => `${type}://${other}:${ports[type]}`;
     this.machines.push(machine);
     this.disturb(this.isSeed(place) ? 'upheaval' : 'start');
     const began = this.now;
@@ -123,10 +125,8 @@ export class Timeline {
       transport: transports.map((name) =>
         renamed(build.memory({ network, host, port: ports[name] as number, listen: !isClientOnly }), name),
       ),
-      seeds: addresses
-        .slice(0, seeds)
-        .filter((other) => other !== host)
-        .map((other) => `${type}://${other}:${ports[type]}`),
+      seeds: seedHosts.filter((other) => other !== host).map(urlOf),
+      ...(hasKeepers && this.isSeed(place) && { keepers: seedHosts.map(urlOf) }),
       ...(this.#hasKey(place)
         ? { identity: new build.Identity(createHash('sha256').update(`${seed} ${key}`).digest()) }
         : { id: idOf(`node ${seed} ${key}`) }),

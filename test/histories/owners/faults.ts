@@ -88,11 +88,11 @@ async function register(aim: Aim): Promise<void> {
   const onUnregistered = scene.model.onRegister(host, job);
   const over = new AbortController();
   const claim = async () => {
-    await node.register({ name: job, data: host.name });
+    await node.register({ name: job, data: { host: host.name } });
     scene.model.onWon(
       host,
       job,
-      await node.claim({ name: job, data: host.name }, { leaseMs: host.leaseMs, signal: over.signal }),
+      await node.claim({ name: job, data: { host: host.name } }, { leaseMs: host.leaseMs, signal: over.signal }),
     );
   };
   void scene.mayFail(host, claim());

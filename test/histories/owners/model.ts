@@ -27,9 +27,9 @@
 // `stillOwns()` never becomes true again, so rule 1 needs no sampling. It is enough to ask the earlier owners at each win,
 // and a paused one when it runs again.
 
-import type { Contact } from '../../../src/index.js';
 import { type Choose, some } from '../../support/choose.js';
 import { Liveness } from './liveness.js';
+import { hostIn } from './programs.js';
 import type { Host } from './facts.js';
 import type { OwnerScene } from './scene.js';
 
@@ -151,8 +151,8 @@ export class Model {
   async checkAnswers(choose: Choose): Promise<void> {
     const scene = this.#scene;
     await scene.sleep(Math.max(0, this.#lastFaultAt + REJOIN_MS - scene.now));
-    const check = async (host: Host, job: string, verb: string, answer: Promise<Contact | undefined>) => {
-      const [found, owner] = [await answer.then((one) => one?.data, String), this.ownerOf(job)?.name];
+    const check = async (host: Host, job: string, verb: string, answer: Promise<string | undefined>) => {
+      const [found, owner] = [await answer.catch(String), this.ownerOf(job)?.name];
       scene.count(true);
       if (found !== owner) scene.fail(`a ${verb} misses the owner`, host, `${job} is at ${owner}, not ${found}`);
     };
@@ -160,7 +160,7 @@ export class Model {
       for (const job of JOBS) {
         const { node, program } = host.started as NonNullable<Host['started']>;
         if (scene.history.program !== 'unannounced actors')
-          await check(host, job, 'find', node.find({ name: job }, { fresh: true }));
+          await check(host, job, 'find', node.find({ name: job }, { fresh: true }).then(hostIn));
         if (host.claims) await check(host, job, 'claim', program.ownerOf(job));
       }
   }

@@ -9,8 +9,8 @@ import type { OwnerScene } from './scene.js';
 export interface Program {
   /** Tries to own the job, and resolves when it is time to try again. */
   standBy(job: string): Promise<unknown>;
-  /** Asks for the job without waiting. The `data` of the contact is the name of its process. */
-  ownerOf(job: string): Promise<Contact>;
+  /** Asks for the job without waiting, and resolves to the name of its process. */
+  ownerOf(job: string): Promise<string | undefined>;
   close(): Promise<unknown>;
 }
 
@@ -19,13 +19,15 @@ type ProgramOf = (scene: OwnerScene, host: Host, node: Disgover) => Program;
 const PREFIX = 'job/';
 export const BETWEEN_CALLS_MS = 500;
 
+export const hostIn = (contact: Contact | undefined) => (contact?.data as { host: string } | undefined)?.host;
+
 const waitingClaims: ProgramOf = ({ model }, host, node) => ({
   async standBy(job) {
-    const claim = await node.claim({ name: job, data: host.name }, { wait: true, leaseMs: host.leaseMs });
+    const claim = await node.claim({ name: job, data: { host: host.name } }, { wait: true, leaseMs: host.leaseMs });
     model.onWon(host, job, claim);
     if (!claim.lost.aborted) await new Promise((resolve) => claim.lost.addEventListener('abort', resolve));
   },
-  ownerOf: async (job) => (await node.claim({ name: job, data: host.name })).contact,
+  ownerOf: async (job) => hostIn((await node.claim({ name: job, data: { host: host.name } })).contact),
   close: () => node.close(),
 });
 
@@ -33,7 +35,7 @@ function calledActors(announce: boolean): ProgramOf {
   return (scene, host, node) => {
     const jobs = actors(node, {
       prefix: PREFIX,
-      data: host.name,
+      data: { host: host.name },
       idleMs: Infinity,
       leaseMs: host.leaseMs,
       announce,
@@ -42,7 +44,10 @@ function calledActors(announce: boolean): ProgramOf {
         return {};
       },
     });
-    const ownerOf = async (job: string) => (await jobs.locate(job.slice(PREFIX.length))).contact;
+    const ownerOf = async (job: string) => {
+      const located = await jobs.locate(job.slice(PREFIX.length));
+      return located.isMine ? host.name : hostIn(located.contact);
+    };
     return {
       async standBy(job) {
         await scene.mayFail(host, ownerOf(job));
