@@ -50,7 +50,12 @@ async function isolate(
   for (const host of hosts) host.state = 'serves';
 }
 
-function cutOff(scene: ActorScene, hosts: readonly Host[], forMs: number, keepers: readonly string[] = []): Promise<unknown> {
+function cutOff(
+  scene: ActorScene,
+  hosts: readonly Host[],
+  forMs: number,
+  keepers: readonly string[] = [],
+): Promise<unknown> {
   const side = [...addressesOf(hosts), ...keepers];
   scene.note(undefined, `${side} cut off for ${forMs} ms`);
   return Promise.all([isolate(scene, hosts, forMs, () => scene.cutOff(side)), scene.checkTakeover()]);
@@ -106,7 +111,10 @@ const changes: Record<Change, (scene: ActorScene, choose: Choose) => Promise<unk
     const [downMs, id] = [choose([50, 300, 1_000, 3_000]), choose([victim.node.id, undefined])];
     scene.note(victim, `is back after ${downMs} ms, with ${id ? 'its' : 'a new'} id`);
     scene.kill(victim);
-    await Promise.all([scene.sleep(downMs).then(() => scene.start(victim.address, id)), scene.checkTakeover()]);
+    await Promise.all([
+      scene.sleep(downMs).then(() => scene.start(victim.address, id)),
+      scene.checkTakeover(),
+    ]);
   },
   cut: (scene, choose) => cutOff(scene, [victimOf(scene, choose)], choose([2_000, 6_000, 20_000])),
   /** Up to all hosts but one are on the side of a single keeper. */

@@ -184,7 +184,11 @@ export class ActorScene extends Scene<ActorHistory, Host> {
   checkNoWarnings(): void {
     for (const { node, address } of this.serving)
       for (const { code, condition, message } of node.snapshot().warnings)
-        this.check(code === 'ERR_ACTOR_FAILED', `a healthy group warns of ${condition ?? code}`, `${address}: ${message}`);
+        this.check(
+          code === 'ERR_ACTOR_FAILED',
+          `a healthy group warns of ${condition ?? code}`,
+          `${address}: ${message}`,
+        );
   }
 
   /** Called when a fault hits a host. The others are healthy, so the job must not wait for more than its pledges. */

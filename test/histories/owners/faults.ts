@@ -92,7 +92,10 @@ async function register(aim: Aim): Promise<void> {
     scene.model.onWon(
       host,
       job,
-      await node.claim({ name: job, data: { host: host.name } }, { leaseMs: host.leaseMs, signal: over.signal }),
+      await node.claim(
+        { name: job, data: { host: host.name } },
+        { leaseMs: host.leaseMs, signal: over.signal },
+      ),
     );
   };
   void scene.mayFail(host, claim());
@@ -118,7 +121,11 @@ export const faults: Record<Fault, (aim: Aim) => Promise<unknown>> = {
   /** Each side may have keepers, hosts and holders. */
   split(aim) {
     const { scene, choose, owner } = aim;
-    return cut(aim, scene.hosts.filter((host) => host === owner || oneIn(choose, 2)), durationOf(aim));
+    return cut(
+      aim,
+      scene.hosts.filter((host) => host === owner || oneIn(choose, 2)),
+      durationOf(aim),
+    );
   },
 
   'cut links': (aim) =>

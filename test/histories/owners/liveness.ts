@@ -112,7 +112,11 @@ export class Liveness {
     const callMs = scene.history.program === 'claims' ? 0 : BETWEEN_CALLS_MS;
     if (wait.ms <= this.#onSlowClock(leasesMs) + MARGIN_MS + callMs) return;
     this.#late.add(job);
-    scene.fail('late owner', wait.host, `has waited for ${job} with a majority since ${scene.secondsOf(since)}`);
+    scene.fail(
+      'late owner',
+      wait.host,
+      `has waited for ${job} with a majority since ${scene.secondsOf(since)}`,
+    );
   }
 
   #registrantsOf(job: string): Host[] {

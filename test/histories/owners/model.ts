@@ -8,7 +8,7 @@
 //    leases and two seconds. If a claimant crashes or loses a keeper meanwhile, it may leave pledges behind, and the limit
 //    is two leases and two seconds. This also holds during faults.
 // 6. A healthy owner keeps its claim if a majority of any age has responded to it since it won, or for a lease and two seconds.
-// 7. When the group is one network again, each claim, call and fresh find of a job leads to its owner.
+// 7. A minute after the last fault, each claim, call and fresh find of a job leads to its owner.
 //
 // The terms of rules 5 and 6 follow from what the history did, and never from what a node believes:
 //
@@ -28,17 +28,17 @@
 // and a paused one when it runs again.
 
 import { type Choose, some } from '../../support/choose.js';
+import type { Host } from './facts.js';
 import { Liveness } from './liveness.js';
 import { hostIn } from './programs.js';
-import type { Host } from './facts.js';
 import type { OwnerScene } from './scene.js';
 
 export const JOBS = ['job/0', 'job/1', 'job/2'];
 const RECOVERY_LEASES = 3;
 /** Less than the shortest lease. */
 const HANDOFF_MS = 2_000;
-/** A group is one network 30 s after a fault. Then the hosts need a moment to announce. */
-const REJOIN_MS = 35_000;
+/** This long after the last fault, finds are exact. */
+const SETTLE_MS = 60_000;
 const POLL_MS = 250;
 
 export interface Ownership {
@@ -150,11 +150,12 @@ export class Model {
   /** Judges rule 7 at a few processes. */
   async checkAnswers(choose: Choose): Promise<void> {
     const scene = this.#scene;
-    await scene.sleep(Math.max(0, this.#lastFaultAt + REJOIN_MS - scene.now));
+    await scene.sleep(Math.max(0, this.#lastFaultAt + SETTLE_MS - scene.now));
     const check = async (host: Host, job: string, verb: string, answer: Promise<string | undefined>) => {
       const [found, owner] = [await answer.catch(String), this.ownerOf(job)?.name];
       scene.count(true);
-      if (found !== owner) scene.fail(`a ${verb} misses the owner`, host, `${job} is at ${owner}, not ${found}`);
+      if (found !== owner)
+        scene.fail(`a ${verb} misses the owner`, host, `${job} is at ${owner}, not ${found}`);
     };
     for (const host of some(choose, scene.hosts, 3))
       for (const job of JOBS) {

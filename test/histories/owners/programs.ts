@@ -23,7 +23,10 @@ export const hostIn = (contact: Contact | undefined) => (contact?.data as { host
 
 const waitingClaims: ProgramOf = ({ model }, host, node) => ({
   async standBy(job) {
-    const claim = await node.claim({ name: job, data: { host: host.name } }, { wait: true, leaseMs: host.leaseMs });
+    const claim = await node.claim(
+      { name: job, data: { host: host.name } },
+      { wait: true, leaseMs: host.leaseMs },
+    );
     model.onWon(host, job, claim);
     if (!claim.lost.aborted) await new Promise((resolve) => claim.lost.addEventListener('abort', resolve));
   },
