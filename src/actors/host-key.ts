@@ -7,24 +7,21 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { Contact } from '../base/contracts/contact.js';
 import { Refusal } from '../base/errors.js';
-
 import { bytesOfContactId, type ContactId, checkContactId } from '../base/id/contact-id.js';
 import { HOST_KEY } from '../base/local-view.js';
 import type { Disgover } from '../node/disgover.js';
 
 const KEY_BYTES = 12;
-/** Ends each key. Hosts of 0.9.0 send the header `disgover-name` only to a host whose key has it. */
-const CHECKS_NAMES = '.n';
 
 export function newHostKey({ runtime, contact, id }: Pick<Disgover, 'runtime' | 'contact' | 'id'>): string {
   const parts = [runtime.randomBytes(KEY_BYTES), ...(contact.transport ? [] : [bytesOfContactId(id)])];
-  return parts.map((bytes) => Buffer.from(bytes).toString('base64url')).join('.') + CHECKS_NAMES;
+  return parts.map((bytes) => Buffer.from(bytes).toString('base64url')).join('.');
 }
 
 /** `undefined` unless the contact is of a client-only host. */
 export function clientOnlyNodeOf(contact: Contact): ContactId | undefined {
-  const [, node, last] = hostKeyOf(contact)?.split('.') ?? [];
-  const id = node && last ? checkContactId(Buffer.from(node, 'base64url')) : undefined;
+  const [, node] = hostKeyOf(contact)?.split('.') ?? [];
+  const id = node ? checkContactId(Buffer.from(node, 'base64url')) : undefined;
   return id instanceof Refusal ? undefined : id;
 }
 

@@ -31,7 +31,7 @@ export function settingsOf<Actor>(
   checkOptionNames('actors', options, NAMES);
   const { prefix, url, activate, deactivate, data = {}, tls = {}, trustProxy = true } = options;
   const { idleMs = 60_000, leaseMs = maxLeaseMs, graceMs = 10_000 } = options;
-  // In a group that has just started, a claim waits for maxLeaseMs, however short its own lease is.
+  // While the keepers are young, a claim waits for maxLeaseMs, however short its own lease is.
   const { timeoutMs = maxLeaseMs + TIMEOUT_BEYOND_LEASE_MS } = options;
   const { maxWaiting = 10_000, maxActors = 100_000, announce = true } = options;
   if (typeof prefix !== 'string' || prefix === '')

@@ -79,7 +79,7 @@ export class Reports {
 
   onUndialled(): void {
     const detail =
-      "another host reaches this host's url, but not its node, so its requests for these actors are slow or fail: check the firewall for the node's port";
+      "another host reaches this host's url, but not its node, so its requests for these actors are slow: check the firewall for the node's port";
     const warning = new DisgoverError('DIAL_FAILED', detail);
     this.#node.raise({ name: 'undiallable', key: 'actors', warning, isLoud: true });
   }

@@ -34,10 +34,13 @@ export interface ActorsOptions<Actor, Data extends object = object> {
   readonly idleMs?: number | undefined;
   /**
    * How long a host may be unresponsive before it stops its actors and others start them. The node's `maxLeaseMs` is both
-   * the default and the limit.
+   * the default and the limit. With `keepers: 'self'` there is no limit.
    */
   readonly leaseMs?: number | undefined;
-  /** Whether `find` and `watch` see the actors. Without that, a start and a takeover are several times cheaper. Default true. */
+  /**
+   * Whether `find` and `watch` see the actors. With `false`, a start involves only the keepers, and so costs less. A node with
+   * an `arbiterAdmission` announces its actors anyway, because only the holders can refuse a name. Default true.
+   */
   readonly announce?: boolean | undefined;
   /** How long a call may wait for its actor. Default: 15000 more than the node's `maxLeaseMs`. */
   readonly timeoutMs?: number | undefined;
@@ -188,7 +191,7 @@ export interface Actors<Actor, Data extends object = object> {
   /**
    * Resolves to the local actor or to its owner's contact, and starts the actor if it runs nowhere. The actor may stop
    * at any later time, so use `call` for work that it must finish first.
-   * @throws DisgoverError `ERR_BAD_ID`, `ERR_BUSY`, `ERR_TIMEOUT`, `ERR_NO_ENDPOINT`; as `claim` and `activate`.
+   * @throws DisgoverError `ERR_BAD_ID`, `ERR_BUSY`, `ERR_TIMEOUT`, `ERR_NO_ENDPOINT`, `ERR_NO_KEEPERS`; as `claim` and `activate`.
    */
   locate(
     name: string,

@@ -92,6 +92,25 @@ describe('an actor', () => {
     }),
   );
 
+  it(
+    'starts after one round trip to the keepers',
+    withHosts(async (_hosts, _log, nodes) => {
+      const host = hostAt(nodes, 'node-4', [], { activate: () => '' });
+      await host.locate('first');
+      nodes.slowDown('node-4', 100);
+      expect(await nodes.msOf(host.locate('a'))).to.be.within(100, 120);
+    }),
+  );
+
+  it(
+    'is not mistaken for a plain registration of its name',
+    withHosts(async ([one], _log, nodes) => {
+      await nodes.get('node-4').register({ name: 'room/a', data: { host: 'node-4' } });
+      await nodes.get('node-1').find({ name: 'room/a' });
+      expect(await ownerAt(one)).to.equal('node-1');
+    }),
+  );
+
   it('is located with a single PING by a host that holds its replica', () =>
     amongOwners(
       async (nodes) => {
@@ -101,7 +120,7 @@ describe('an actor', () => {
         expect(await ownerAt(two as Host)).to.equal('node-0');
         expect(nodes.network.counts.frames).to.equal(frames + 2);
       },
-      { count: 3 },
+      { count: 3, replicas: 20 },
     ));
 
   it(

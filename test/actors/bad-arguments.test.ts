@@ -19,6 +19,7 @@ describe('actors', () => {
         [{ prefix: 'x'.repeat(250) }, 'ERR_BAD_ID'],
         [{ idle: 5 }, 'ERR_BAD_OPTION'],
         [{ activate: undefined }, 'ERR_BAD_OPTION'],
+        [{ announce: 'no' }, 'ERR_BAD_OPTION'],
         [{ leaseMs: 100 }, 'ERR_BAD_DURATION'],
         [{ url: '127.0.0.1:8080' }, 'ERR_BAD_URL'],
         [{ url: 'http://127.0.0.1:8080/rooms' }, 'ERR_BAD_URL'],

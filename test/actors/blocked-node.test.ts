@@ -1,24 +1,22 @@
 import { expect } from 'chai';
 import { Reachability } from '../../src/actors/reachability/reachability.js';
-import { expectCode } from '../support/expect-code.js';
-import { SimulatedGroup } from '../support/simulated-group.js';
+import { KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../support/simulated-group.js';
 import { backlogged, hostAttested, unattested } from '../support/unattested.js';
 import { hostAt, ownerAt } from './with-hosts.js';
 
 describe('an owner whose node takes no new connections', () => {
   it('is told by a new host, warns, and keeps its actors', () =>
-    new SimulatedGroup().run(async (group) => {
+    new SimulatedGroup(1, WITH_KEEPERS).run(async (group) => {
       let isBlocked = false;
       const transportOf = (host: string) => hostAttested(group.transportOf(host));
-      for (const host of ['node-0', 'node-1', 'node-2'])
-        await group.start(host, host === 'node-0' ? [] : ['node-0'], { transport: transportOf(host) });
+      for (const host of KEEPER_HOSTS) await group.start(host, [], { transport: transportOf(host) });
       const transport = backlogged(transportOf('owner'), () => isBlocked);
-      const node = await group.start('owner', ['node-0'], { transport });
+      const node = await group.start('owner', [], { transport });
       const owner = hostAt(group, 'owner', []);
       await owner.locate('a');
       await group.runtime.sleep(10_000);
       isBlocked = true;
-      const newNode = await group.start('new', ['node-0'], { transport: transportOf('new') });
+      const newNode = await group.start('new', [], { transport: transportOf('new') });
       const newcomer = hostAt(group, 'new', []);
       Reachability.allAt(newNode)[0]?.endpoints.add({
         ask: async () => undefined,
@@ -31,28 +29,21 @@ describe('an owner whose node takes no new connections', () => {
       expect(owner.readiness().reasons).to.deep.equal([]);
     }));
 
-  it('is also told if no node has a connection to it, so that claims stay undecided', () =>
-    new SimulatedGroup().run(async (group) => {
-      let [isBlocked, isTold] = [false, false];
+  it('is still located through the keepers after all its connections have broken', () =>
+    new SimulatedGroup(1, WITH_KEEPERS).run(async (group) => {
+      let isBlocked = false;
       const transportOf = (host: string) => unattested(group.transportOf(host));
-      for (const host of ['node-0', 'node-1', 'node-2'])
-        await group.start(host, host === 'node-0' ? [] : ['node-0'], { transport: transportOf(host) });
-      await group.start('owner', ['node-0'], {
+      for (const host of KEEPER_HOSTS) await group.start(host, [], { transport: transportOf(host) });
+      await group.start('owner', [], {
         transport: backlogged(transportOf('owner'), () => isBlocked),
       });
-      const [owner, caller] = [hostAt(group, 'owner', []), hostAt(group, 'node-1', [])];
+      await group.start('caller', [], { transport: transportOf('caller') });
+      const [owner, caller] = [hostAt(group, 'owner', []), hostAt(group, 'caller', [])];
       await owner.locate('a');
       await group.runtime.sleep(10_000);
-      Reachability.allAt(group.get('node-1'))[0]?.endpoints.add({
-        ask: async () => undefined,
-        overloadedAt: () => -Infinity,
-        tellUndialled() {
-          isTold = true;
-        },
-      });
       isBlocked = true;
       group.breakLinks('owner');
-      for (let i = 0; i < 2; i++) await expectCode(caller.locate('a'), 'ERR_CLAIM_UNDECIDED');
-      expect(isTold).to.equal(true);
+      for (let i = 0; i < 10; i++, await group.runtime.sleep(1_000))
+        expect(await ownerAt(caller)).to.equal('owner');
     }));
 });

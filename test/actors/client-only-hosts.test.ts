@@ -15,11 +15,12 @@ const LEASE_MS = 5_000;
 
 type Start = (host: string, options?: Partial<ActorsOptions<string>>) => Promise<Host>;
 
+/** The listening nodes are also the keepers, which the hosts find among their seeds. */
 const behindRelays =
   (scenario: (start: Start, group: SimulatedGroup) => Promise<void>, more = {}) =>
   () =>
-    new SimulatedGroup(1, { quorum: 2, maxLeaseMs: LEASE_MS, ...more }).run(async (group) => {
-      await group.startMany(LISTENING.length);
+    new SimulatedGroup(1, more).run(async (group) => {
+      await group.startKeepers(LISTENING);
       await group.runtime.sleep(3 * LEASE_MS);
       const start: Start = async (host, options) => {
         const node = group.byName.get(host) ?? (await group.start(host, LISTENING, { listen: false }));
@@ -89,6 +90,7 @@ describe('a client-only host of actors', () => {
         overloadedAt: () => Number.NEGATIVE_INFINITY,
       });
       await owner.locate('a');
+      await group.runtime.sleep(100);
       const contact = await group.get('caller').find({ name: 'room/a' });
       reachabilityAt('caller').complain(contact as Contact, 'unreached');
       await group.runtime.sleep(2 * LEASE_MS);
@@ -104,6 +106,7 @@ describe('a client-only host of actors', () => {
       const [owner] = [await start('owner'), await start('caller')];
       const caller = group.get('caller');
       await owner.locate('a');
+      await group.runtime.sleep(100);
       const contact = (await caller.find({ name: 'room/a' })) as Contact;
       expect(await pingHost(caller, contact)).to.deep.equal(contact);
       owner.stop('a');
@@ -119,6 +122,7 @@ describe('a client-only host of actors', () => {
     behindRelays(async (start, group) => {
       const [owner, caller] = [await start('owner'), await start('caller')];
       await Promise.all([owner.locate('a'), caller.locate('own')]);
+      await group.runtime.sleep(100);
       const contact = (await group.get('caller').find({ name: 'room/a' })) as Contact;
       const [{ via: first }] = contact.transport as [TransportInfo];
       group.kill(group.all.find(({ id }) => id === first) as Disgover, { silent: true });
@@ -138,6 +142,7 @@ describe('a client-only host of actors', () => {
           const caller = await group.start('caller', LISTENING, { listen: false });
           const names = Array.from({ length: 100 }, (_, i) => `a${i}`);
           for (const name of names) await owner.locate(name);
+          await group.runtime.sleep(1_000);
           const find = async (name: string) =>
             (await caller.find({ name: `room/${name}` }, { fresh: true })) as Contact;
           const relaysOf = ({ transport }: Contact) => (transport as TransportInfo[]).map(({ via }) => via);
@@ -157,7 +162,7 @@ describe('a client-only host of actors', () => {
     );
 
   it('accepts its url before any seed has told it its network', async () => {
-    const node = await Disgover.start({ transport: tcp({ listen: false }) });
+    const node = await Disgover.start({ transport: tcp({ listen: false }), keepers: 'self' });
     try {
       const options = { prefix: 'room/', url: 'http://127.0.0.1:8080', activate: () => 0 };
       expect(() => actors(node, options)).not.to.throw();

@@ -2,15 +2,17 @@ import { expect } from 'chai';
 import { framesOfActors } from './actor-frames.js';
 
 describe('the frames of actors', () => {
-  for (const [hosts, ofActivation, ofTakeOver] of [
-    [5, 17, 12],
-    [20, 80, 72],
+  for (const [hosts, announce, most] of [
+    [5, true, 14],
+    [20, true, 44],
+    [20, false, 7],
   ] as const)
-    it(`are a vote and an announce at each of ${hosts} hosts, and far fewer in a burst @slow`, async () => {
-      const frames = await framesOfActors(hosts);
-      expect(frames.activation).to.be.at.most(ofActivation);
-      expect(frames.activationInBurst).to.be.at.most(ofActivation / 4);
-      expect(frames.takeOver).to.be.at.most(ofTakeOver);
-      expect(frames.takeOverInBurst).to.be.at.most(ofTakeOver / 4);
+    it(`are a request to each keeper${announce ? ' and each holder' : ''} among ${hosts} hosts, and far fewer in a burst of starts @slow`, async () => {
+      const frames = await framesOfActors(hosts, announce);
+      expect(frames.activation).to.be.at.most(most);
+      expect(frames.activationInBurst).to.be.at.most(most / 4);
+      expect(frames.takeOver).to.be.at.most(most);
+      // Each of these claims is also refused once, and asks for the owner.
+      expect(frames.takeOverInBurst).to.be.at.most(10);
     });
 });

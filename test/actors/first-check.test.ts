@@ -3,7 +3,7 @@ import type { ActorsOptions } from '../../src/actors/index.js';
 import { type Finding, Reachability } from '../../src/actors/reachability/reachability.js';
 import type { Disgover } from '../../src/index.js';
 import { FAULTS, hasEndedRight, STYLES, startCold } from '../support/cold-hosts.js';
-import { SimulatedGroup } from '../support/simulated-group.js';
+import { addressOf, SimulatedGroup, WITH_KEEPERS } from '../support/simulated-group.js';
 import { hostAt } from './with-hosts.js';
 
 const MINUTE_MS = 60_000;
@@ -37,8 +37,8 @@ for (const listen of [true, false]) {
   /** The hosts `a` and `b` run, and the node `new` has joined. */
   const besideTwo = (scenario: (group: SimulatedGroup) => Promise<void>) => () =>
     new SimulatedGroup().run(async (group) => {
-      await group.startMany(3);
-      for (const name of ['a', 'b', 'new']) await group.start(name, ['node-0'], { listen });
+      await group.startKeepers();
+      for (const name of ['a', 'b', 'new']) await group.start(name, [], { ...WITH_KEEPERS, listen });
       for (const name of ['a', 'b']) hostAt(group, name, []);
       await group.runtime.sleep(1_000);
       await scenario(group);
@@ -166,7 +166,7 @@ describe('a new host', () => {
 
   for (const listen of [true, false])
     it(`finds a prober outside its routing table, if it is ${listen ? 'listening' : 'client-only'} @slow`, () =>
-      new SimulatedGroup(1, { k: 3, replicas: 3 }).run(async (group) => {
+      new SimulatedGroup(1, { k: 3, replicas: 3, keepers: [addressOf('node-0')] }).run(async (group) => {
         await group.startMany(40);
         const node = await group.start('new', ['node-0'], { listen });
         await group.runtime.sleep(5_000);
@@ -185,8 +185,8 @@ describe('a new host', () => {
       const host = newHost(group, 'new');
       host.findings = { a: false };
       await group.runtime.sleep(20_000);
-      expect(host.reasons()).to.deep.equal(['joining']);
-      await group.start('a', ['new']);
+      expect(host.reasons()).to.deep.equal(['joining', 'keepers']);
+      await group.start('a', ['new'], { keepers: [addressOf('a')] });
       hostAt(group, 'a', []);
       for (let i = 0; i < 100; i++, await group.runtime.sleep(100)) expect(host.reasons()).not.to.be.empty;
       expect(host.reasons()).to.deep.equal(['unreachable']);

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { SimulatedGroup } from '../support/simulated-group.js';
+import { KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../support/simulated-group.js';
 import { hostAt, ownerAt } from './with-hosts.js';
 
 const MAX_LEASE_MS = 40_000;
 
 const inNewGroup = (scenario: (nodes: SimulatedGroup) => Promise<void>) => () =>
-  new SimulatedGroup(1, { quorum: 2, maxLeaseMs: MAX_LEASE_MS }).run(async (nodes) => {
-    await nodes.startMany(3);
+  new SimulatedGroup(1, { ...WITH_KEEPERS, maxLeaseMs: MAX_LEASE_MS }).run(async (nodes) => {
+    for (const host of [...KEEPER_HOSTS, 'node-1']) await nodes.start(host);
     await scenario(nodes);
   });
 
@@ -34,10 +34,16 @@ describe('actors on a node with maxLeaseMs', () => {
   );
 
   it(
-    'let a call wait for a young group, also if their lease is shorter',
+    'let a call wait for young keepers, also if their lease is shorter',
     inNewGroup(async (nodes) => {
       expect(await ownerAt(hostAt(nodes, 'node-1', [], { leaseMs: 2_000 }))).to.equal('node-1');
       expect(nodes.runtime.now()).to.be.at.least(MAX_LEASE_MS);
     }),
   );
+
+  it('take a longer lease if the node is its own keeper', () =>
+    new SimulatedGroup().run(async (nodes) => {
+      await nodes.start('one', [], { keepers: 'self' });
+      expect(await ownerAt(hostAt(nodes, 'one', [], { leaseMs: MAX_LEASE_MS }))).to.equal('one');
+    }));
 });

@@ -1,30 +1,31 @@
 import { expect } from 'chai';
 import { type Actors, actors } from '../../src/actors/index.js';
 import type { VirtualRuntime } from '../../src/testing/index.js';
-import { type Repair, SimulatedGroup } from '../support/simulated-group.js';
+import { addressOf, type Repair, SimulatedGroup } from '../support/simulated-group.js';
 
 interface Host {
   pause(): Repair;
   readonly rooms: Actors<string>;
 }
 
-/** Runs `story` with three hosts of actors, in virtual time. */
+/** Runs `story` with three hosts of actors, which are their own keepers, in virtual time. */
 function withThreeHosts(
   seed: number,
   story: (hosts: [Host, Host, Host], runtime: VirtualRuntime) => Promise<void>,
 ) {
-  const group = new SimulatedGroup(seed, {}, { latencyMs: 5 });
+  const names = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
+  const group = new SimulatedGroup(seed, { keepers: names.map(addressOf) }, { latencyMs: 5 });
   const { runtime } = group;
   const hosts: Host[] = [];
   return group.run(async () => {
-    for (const host of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) {
-      const node = await group.start(host, [...group.byName.keys()]);
+    for (const host of names) {
+      const node = await group.start(host);
       hosts.push({
         pause: () => group.pause(host),
         rooms: actors(node, { prefix: 'r/', activate: () => host }),
       });
     }
-    await runtime.sleep(5_000);
+    await runtime.sleep(10_000);
     await story(hosts as [Host, Host, Host], runtime);
   });
 }
@@ -49,7 +50,7 @@ describe('a call whose claim stays undecided', () => {
 });
 
 describe('a host that pauses in the middle of a claim', () => {
-  for (const pauseAtMs of [32, 42, 52])
+  for (const pauseAtMs of [2, 7, 12])
     it(`and loses the name leaves it free for the next activation (paused after ${pauseAtMs} ms)`, () =>
       withThreeHosts(43, async ([paused, successor], runtime) => {
         const first = paused.rooms.locate('x');
@@ -70,7 +71,7 @@ describe('a host that pauses in the middle of a claim', () => {
             await runtime.sleep(i === 0 ? 0 : 250 * ((i * round) % 12));
             return (await rooms.locate(`x${round}`)).isMine;
           });
-          await runtime.sleep(5 * round);
+          await runtime.sleep(round);
           runtime.setTimer(4_000, hosts[0].pause());
           expect(await Promise.all(calls)).to.include(true);
           await runtime.sleep(15_000);

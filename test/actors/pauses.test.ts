@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { type ActivateContext, type Actors, actors } from '../../src/actors/index.js';
 import { amongOwners, claimAll, claimAt, namesOf } from '../support/owners.js';
-import type { SimulatedGroup } from '../support/simulated-group.js';
+import { KEEPER_HOSTS, type SimulatedGroup } from '../support/simulated-group.js';
 
 const LEASE_MS = 5_000;
 const OWNER = 'node-1';
@@ -39,18 +39,16 @@ class RoomHosts {
 
 type Story = (group: RoomHosts, actor: ActivateContext, nodes: SimulatedGroup) => Promise<void>;
 
-const withActor =
-  (story: Story, options = {}) =>
-  () =>
-    amongOwners(
-      async (nodes) => {
-        const group = new RoomHosts(nodes);
-        const actor = (await group.call()) as ActivateContext;
-        await nodes.runtime.sleep(3_000);
-        await story(group, actor, nodes);
-      },
-      { count: 5, replicas: 20, ...options },
-    );
+const withActor = (story: Story) => () =>
+  amongOwners(
+    async (nodes) => {
+      const group = new RoomHosts(nodes);
+      const actor = (await group.call()) as ActivateContext;
+      await nodes.runtime.sleep(3_000);
+      await story(group, actor, nodes);
+    },
+    { count: 5, replicas: 20 },
+  );
 
 describe('a host of actors after a pause', () => {
   for (const [who, hosts] of [
@@ -63,7 +61,8 @@ describe('a host of actors after a pause', () => {
         const others = await Promise.all(namesOf(100).map((name) => group.call(OWNER, name)));
         for (const ms of [4_000, 6_000, 20_000, 120_000]) {
           await group.pause(ms, hosts && [...hosts]);
-          expect(await nodes.msOf(group.call()), `${ms} ms`).to.be.below(500);
+          // In the longest pause the keepers close its links, so the first renewal is lost.
+          expect(await nodes.msOf(group.call()), `${ms} ms`).to.be.below(ms > 60_000 ? 1_000 : 500);
           await nodes.runtime.sleep(3 * LEASE_MS);
           expect(
             [actor, ...others].filter((one) => one?.stillOwns()),
@@ -116,34 +115,43 @@ describe('a host of actors after a pause', () => {
   );
 
   it(
-    'waits for a node that wakes a little later',
+    'waits for keepers that wake a little later',
     withActor(async (group, actor) => {
-      void group.pause(10_000, ['node-2']);
-      await group.pause(7_000);
+      void group.pause(10_000, KEEPER_HOSTS);
+      await group.pause(7_000, [OWNER]);
       expect(await group.call()).to.equal(actor);
     }),
   );
 
-  const doubts: Record<string, (group: RoomHosts, nodes: SimulatedGroup) => unknown> = {
-    async 'a successor has come and gone'(group, nodes) {
-      // The cut keeps the notice of the takeover from the owner.
-      const heal = nodes.cutOff(OWNER);
+  type Event = (group: RoomHosts, nodes: SimulatedGroup) => unknown;
+  const restart = (nodes: SimulatedGroup, hosts: readonly string[]) => {
+    for (const host of hosts) nodes.kill(host);
+    return Promise.all(hosts.map((host) => nodes.start(host)));
+  };
+
+  const harmless: Record<string, Event> = {
+    'a node has left': (_group, nodes) => nodes.take('node-2').close(),
+    'a node has joined': (_group, nodes) => nodes.start('new'),
+    'one keeper is silent': (_group, nodes) => nodes.cutOff(KEEPER_HOSTS.slice(2)),
+    'one keeper has restarted': (_group, nodes) => restart(nodes, KEEPER_HOSTS.slice(2)),
+  };
+  for (const [event, meanwhile] of Object.entries(harmless))
+    it(
+      `keeps its actors although ${event}`,
+      withActor(async (group, actor, nodes) => {
+        await group.pause(7_000, [OWNER], () => meanwhile(group, nodes));
+        expect(await group.call()).to.equal(actor);
+      }),
+    );
+
+  const doubts: Record<string, Event> = {
+    async 'a successor has come and gone'(group) {
       await group.call('node-2');
       await group.at('node-2').drain();
-      heal();
     },
-    'a node is silent': (_group, nodes) => nodes.cutOff('node-2'),
-    'a node has left': (_group, nodes) => nodes.take('node-2').close(),
-    'a node has joined': (_group, nodes) => nodes.start('new', ['node-0']),
-    async 'a node has joined and left'(_group, nodes) {
-      nodes.cutOff(OWNER, { from: ['new'] });
-      await nodes.start('new', ['node-0']);
-      await nodes.take('new').close();
-    },
-    async 'a node has restarted without seeds'(_group, nodes) {
-      nodes.kill('node-2');
-      await nodes.start('node-2', []);
-    },
+    'most keepers are silent': (_group, nodes) =>
+      nodes.runtime.setTimer(8_000 + LEASE_MS, nodes.cutOff(KEEPER_HOSTS.slice(1))),
+    'most keepers have restarted': (_group, nodes) => restart(nodes, KEEPER_HOSTS.slice(1)),
   };
   for (const [doubt, meanwhile] of Object.entries(doubts))
     it(
@@ -156,18 +164,6 @@ describe('a host of actors after a pause', () => {
         expect([actor.signal.aborted, other?.signal.aborted]).to.deep.equal([true, true]);
         expect(await called).not.to.equal(actor);
       }),
-    );
-
-  for (const [when, ms, options] of [
-    ['among more than k nodes', 7_000, { count: 8, k: 4, replicas: 3 }],
-    ['after 30 s if some nodes hold no copies', 31_000, { replicas: 3 }],
-  ] as const)
-    it(
-      `loses its actors ${when}`,
-      withActor(async (group, actor) => {
-        await group.pause(ms);
-        expect(await group.call()).not.to.equal(actor);
-      }, options),
     );
 
   for (const ms of [0, 3_300, 4_000, 4_600])

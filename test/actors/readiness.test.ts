@@ -1,8 +1,9 @@
 import { expect } from 'chai';
 import { Reachability } from '../../src/actors/reachability/reachability.js';
 import type { Disgover } from '../../src/index.js';
+import { expectCode } from '../support/expect-code.js';
 import { hostRange } from '../support/owners.js';
-import type { SimulatedGroup } from '../support/simulated-group.js';
+import { KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../support/simulated-group.js';
 import { type Host, hostAt, ownerAt, withHosts } from './with-hosts.js';
 
 const [FIRST, SECOND, THIRD] = hostRange(1, 4) as [string, string, string];
@@ -28,6 +29,40 @@ describe('the readiness of a host', () => {
       expect(reasonsOf(host)).to.deep.equal(['closed', 'draining']);
     }),
   );
+
+  it('begins when the keepers count, and outlasts their restart', () =>
+    new SimulatedGroup().run(async (nodes) => {
+      const startKeepers = () => Promise.all(KEEPER_HOSTS.map((name) => nodes.start(name, [], WITH_KEEPERS)));
+      await startKeepers();
+      await nodes.start('host', KEEPER_HOSTS);
+      const hosts = ['host', 'keeper-0'].map((name) => hostAt(nodes, name, []));
+      await nodes.runtime.sleep(2_000);
+      expect(hosts.map(reasonsOf)).to.deep.equal([['keepers'], ['young']]);
+      await nodes.runtime.sleep(4_000);
+      expect(hosts.map(reasonsOf)).to.deep.equal([[], []]);
+      for (const name of KEEPER_HOSTS) nodes.kill(name);
+      await startKeepers();
+      await nodes.runtime.sleep(2_000);
+      expect(reasonsOf(hosts[0] as Host)).to.deep.equal([]);
+    }));
+
+  it('does not begin while the keepers refuse its lease, and its calls fail at once', () =>
+    new SimulatedGroup().run(async (nodes) => {
+      await nodes.startKeepers();
+      await nodes.start('host', KEEPER_HOSTS, { maxLeaseMs: 20_000 });
+      const host = hostAt(nodes, 'host', []);
+      expect(await nodes.msOf(expectCode(host.locate('a'), 'ERR_BAD_OPTION'))).to.be.below(1_000);
+      expect(reasonsOf(host)).to.deep.equal(['leaseRefused']);
+    }));
+
+  for (const maxActors of [10, 0])
+    it(`does not begin if its seeds are no keepers, and its calls fail at once, with maxActors: ${maxActors}`, () =>
+      new SimulatedGroup().run(async (nodes) => {
+        await nodes.startMany(3);
+        const host = hostAt(nodes, 'node-2', [], { maxActors });
+        expect(await nodes.msOf(expectCode(host.locate('a'), 'ERR_NO_KEEPERS'))).to.be.below(1_000);
+        expect(reasonsOf(host)).to.deep.equal(['keepers']);
+      }));
 
   it(
     'ends for each kind at an unreachable url that has successors',

@@ -1,22 +1,23 @@
 import { expect } from 'chai';
-import { actors } from '../../src/actors/index.js';
-import { expectCode } from '../support/expect-code.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
+import { hostAt, ownerAt } from './with-hosts.js';
 
 describe('a host without another node', () => {
-  it('says at once that it needs `expect: 1`', async () => {
-    await new SimulatedGroup().run(async (group) => {
-      const { runtime } = group;
-      const node = await group.start('one');
-      const call = actors(node, { prefix: 'room/', activate: () => 0 }).locate('a');
-      await runtime.sleep(1);
-      expect(
-        node
-          .snapshot()
-          .warnings.map(({ message }) => message)
-          .join(),
-      ).to.include('expect: 1');
-      await expectCode(call, 'ERR_CLAIM_UNDECIDED');
-    });
-  });
+  it('says at once that it needs keepers', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.start('one');
+      expect(() => hostAt(group, 'one', []))
+        .to.throw("keepers: 'self'")
+        .that.includes({ code: 'ERR_NO_KEEPERS' });
+    }));
+
+  for (const options of [{ keepers: 'self' }, { expect: 1 }] as const)
+    it(`is ready, and starts actors without a wait, with ${JSON.stringify(options)}`, () =>
+      new SimulatedGroup().run(async (group) => {
+        await group.start('one', [], options);
+        const host = hostAt(group, 'one', [], { activate: () => 'one' });
+        expect(host.readiness().reasons).to.deep.equal([]);
+        expect(await group.msOf(host.locate('a'))).to.equal(0);
+        expect(await ownerAt(host)).to.equal('one');
+      }));
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { type Actors, type ActorsOptions, actors } from '../../src/actors/index.js';
 import type { VirtualRuntime } from '../../src/testing/index.js';
-import { SimulatedGroup } from '../support/simulated-group.js';
+import { SimulatedGroup, WITH_KEEPERS } from '../support/simulated-group.js';
 
 type Rooms = Actors<string>;
 
@@ -19,8 +19,9 @@ const story = (play: (story: Story) => Promise<void>) => async () => {
   const log: string[] = [];
   const start: Story['start'] = async (options) => {
     const hosts = [];
+    await group.startKeepers();
     for (const host of ['one', 'two', 'three']) {
-      const node = await group.start(host, [...group.byName.keys()], { runtime });
+      const node = await group.start(host, [], { ...WITH_KEEPERS, runtime });
       const rooms = actors(node, { prefix: 'room/', activate: () => host, ...options });
       rooms.on('deactivated', ({ name, reason }) => log.push(`${host} has stopped ${name}: ${reason}`));
       hosts.push(rooms);

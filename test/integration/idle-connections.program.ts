@@ -21,8 +21,14 @@ const metrics = {
 async function addIdleNodes(count: number, idleMs = 150_000): Promise<void> {
   for (let i = 0; i < count; i++) {
     const seeds = nodes.slice(0, 1).map(({ contact }) => contact);
+    const transport = tcp({ host: '127.0.0.1', port: 0 });
     nodes.push(
-      await Disgover.start({ runtime, metrics, seeds, transport: tcp({ host: '127.0.0.1', port: 0 }) }),
+      await Disgover.start({
+        runtime,
+        metrics,
+        transport,
+        ...(nodes.length > 0 ? { seeds } : { keepers: 'self' }),
+      }),
     );
     nodes.at(-1)?.setSeeds([]);
   }

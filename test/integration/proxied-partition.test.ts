@@ -1,5 +1,5 @@
 // @slow
-// Five nodes at two sites reach each other only through HAProxy, as in a service mesh. In a partition, the proxy still
+// Five keepers at two sites reach each other only through HAProxy, as in a service mesh. In a partition, the proxy still
 // accepts connections. It then hangs up on TCP, and responds to WebSocket with 503.
 
 import { connect } from 'node:net';
@@ -68,12 +68,14 @@ describe('five nodes behind HAProxy, cut two to three for 20 s', () => {
       const places: Place[] = [];
       for (const site of ['small', 'small', 'large', 'large', 'large'])
         places.push({ site, port: await freePort(), near: await freePort(), far: await freePort() });
+      const scheme = mode === 'tcp' ? 'tcp' : 'ws';
+      const keepers = places.map(({ port }) => `${scheme}://127.0.0.1:${port}`);
       const proxy = await startProxy(mode, places);
       const nodes: Disgover[] = [];
       const claims: ClaimResult[] = [];
       const wins: { site: string | undefined; otherOwners: number }[] = [];
       const standBy = async (node: Disgover) => {
-        const claim = await node.claim({ name: 'job' }, { wait: true, leaseMs: 5_000 });
+        const claim = await node.claim({ name: 'job' }, { wait: true });
         const otherOwners = claims.filter((other) => other.stillOwns()).length;
         wins.push({ site: places[nodes.indexOf(node)]?.site, otherOwners });
         claims.push(claim);
@@ -82,7 +84,7 @@ describe('five nodes behind HAProxy, cut two to three for 20 s', () => {
         await until(proxy.isUp);
         for (const place of places) {
           const transport = throughProxy(transportOf({ port: place.port }), place, places);
-          nodes.push(await Disgover.start({ transport, seeds: nodes.map(({ contact }) => contact) }));
+          nodes.push(await Disgover.start({ transport, keepers }));
         }
         await until(() => nodes.every((node) => node.snapshot().nodes.length === 4));
         await standBy(nodes[0] as Disgover);

@@ -58,7 +58,7 @@ describe('the resolver', () => {
   let instances: number;
 
   beforeEach(async () => {
-    agent = await startBeside(undefined);
+    agent = await startBeside(undefined, { node: { keepers: 'self' } });
     client = new AgentClient({ url: agent.http as string });
     names = resolver(agent.cluster, { runtime: withoutChance });
     ends = [];

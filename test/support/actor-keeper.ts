@@ -1,4 +1,4 @@
-// The keeper of hosts that run in this process on the loopback. It is its own node, so that a test may close any host.
+// The keeper of hosts that run in this process on the loopback. It is a node apart, so that a test may close any host.
 
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
@@ -6,20 +6,33 @@ import { freePort } from './free-port.js';
 import { StallFreeRuntime } from './stall-free-runtime.js';
 
 /** A busy machine must not end a lease. */
-export const PATIENT_LEASE_MS = 60_000;
+const MAX_LEASE_MS = 60_000;
 
 export class ActorKeeper {
+  #port: Promise<number> | undefined;
   #node: Promise<Disgover> | undefined;
 
-  /** The options with which a node uses this keeper. The first call starts it. With `'self'`, it has no youth to wait for. */
+  /** The options with which a node uses this keeper. The first call starts it. */
   async options(): Promise<Pick<DisgoverOptions, 'keepers' | 'maxLeaseMs'>> {
-    this.#node ??= freePort().then((port) =>
-      Disgover.start({ transport: tcp({ port }), runtime: new StallFreeRuntime(), keepers: 'self' }),
-    );
-    return { keepers: [(await this.#node).contact], maxLeaseMs: PATIENT_LEASE_MS };
+    this.#node ??= this.#start();
+    await this.#node;
+    return { keepers: [`tcp://127.0.0.1:${await this.#port}`], maxLeaseMs: MAX_LEASE_MS };
+  }
+
+  /** Makes the keeper forget all pledges. */
+  async restart(): Promise<void> {
+    this.#node = this.close().then(() => this.#start());
+    await this.#node;
   }
 
   async close(): Promise<void> {
     await (await this.#node)?.close({ timeoutMs: 0 });
+  }
+
+  /** With `'self'`, it has no youth to wait for. */
+  async #start(): Promise<Disgover> {
+    this.#port ??= freePort();
+    const transport = tcp({ port: await this.#port });
+    return Disgover.start({ transport, runtime: new StallFreeRuntime(), keepers: 'self' });
   }
 }

@@ -9,9 +9,12 @@ import type { BootstrapSource } from '../../src/base/contracts/bootstrap-source.
 import { sleep } from '../../src/base/runtime/sleep.js';
 import { type Contact, type Disgover, idOf } from '../../src/index.js';
 import { chooser } from './choose.js';
-import { addressOf, SimulatedGroup, type StartOptions } from './simulated-group.js';
+import { addressOf, KEEPER_HOSTS, SimulatedGroup } from './simulated-group.js';
 
-/** With `ready DNS`, only ready hosts are seeds, and only their urls resolve. `client-only` adds three listening nodes. */
+/**
+ * Hosts that start `together` are their own keepers. Otherwise three other nodes keep, and start with the first host.
+ * With `ready DNS`, only ready hosts are seeds, and only their urls resolve.
+ */
 export const STYLES = ['together', 'a minute apart', 'ready DNS', 'client-only'] as const;
 export const FAULTS = ['wrong secret', 'blocked url', 'failing source'] as const;
 
@@ -20,8 +23,6 @@ export interface ColdStart {
   readonly hosts: number;
   readonly style: (typeof STYLES)[number];
   readonly fault?: (typeof FAULTS)[number];
-  /** The exports of an earlier release, which all processes run instead of the sources. */
-  readonly build?: NonNullable<StartOptions['build']> & { readonly actors: typeof actors };
 }
 
 export interface StartedHost {
@@ -41,31 +42,22 @@ const LOOK_MS = 100;
 const DNS_MS = 5_000;
 const SOURCE_FAILS_MS = 10_000;
 /** After the last start. A first host that was ready alone needs this long to ask the later ones. */
-const WATCHED_MS = { healthy: 5_000, faulty: 150_000 };
-const LISTENING = ['node-0', 'node-1', 'node-2'];
+const WATCHED_MS = { healthy: 10_000, faulty: 150_000 };
 
 const secretOf = (first: number) => Uint8Array.from({ length: 32 }, (_, i) => first + 7 * i);
 
-export async function startCold({
-  seed,
-  hosts: count,
-  style,
-  fault,
-  build,
-}: ColdStart): Promise<StartedHost[]> {
+export async function startCold({ seed, hosts: count, style, fault }: ColdStart): Promise<StartedHost[]> {
+  const names = Array.from({ length: count }, (_, i) => `host-${i}`);
+  const keepers = style === 'together' ? names.slice(0, 3) : KEEPER_HOSTS;
   const shared = (host: string) => ({
     id: idOf(`${host} of ${seed}`),
     secret: secretOf(1),
-    ...(build && { build }),
+    keepers: keepers.map(addressOf),
   });
   const group = new SimulatedGroup(seed, shared, { latencyMs: { min: 2, max: 8 } });
   const { runtime } = group;
   const choose = chooser(seed);
-  const names = Array.from({ length: count }, (_, i) => `host-${i}`);
-  const mayRunAlone = style === 'a minute apart' || style === 'ready DNS';
-  // A host that may run alone cannot know that its secret is wrong before it has met another. So it starts last.
-  const isWrongLast = fault === 'wrong secret' && mayRunAlone;
-  const wrong = fault && fault !== 'failing source' && (isWrongLast ? names.at(-1) : choose(names));
+  const wrong = fault && fault !== 'failing source' && choose(names);
   const hosts = new Map<string, StartedHost>(
     names.map((name) => [name, { isWrong: name === wrong, readyMs: Infinity, given: new Set() }]),
   );
@@ -81,7 +73,7 @@ export async function startCold({
         if (fault === 'failing source' && runtime.now() - startedAt < SOURCE_FAILS_MS)
           throw new Error('SERVFAIL');
         while (!signal.aborted) {
-          yield { seeds: (style === 'client-only' ? LISTENING : listed).map(addressOf) };
+          yield { seeds: (style === 'client-only' ? keepers : listed).map(addressOf) };
           await sleep(node.runtime, DNS_MS, signal).catch(() => {});
         }
       },
@@ -110,11 +102,12 @@ export async function startCold({
     const [host, startedAt] = [hosts.get(name) as StartedHost, runtime.now()];
     const node = await group.start(name, [], {
       seeds: [sourceOf(startedAt)],
-      ...(style === 'client-only' ? { listen: false } : { expect: mayRunAlone ? 1 : count }),
+      listen: style !== 'client-only',
+      ...(style === 'together' && { expect: count }),
       ...(fault === 'wrong secret' && host.isWrong && { secret: secretOf(2) }),
     });
     const options = { prefix: 'room/', data: { name }, leaseMs: LEASE_MS, activate: () => 0 };
-    const rooms = (build?.actors ?? actors)(node, options);
+    const rooms = actors(node, options);
     await runtime.sleep(setUpMs);
     listen(name, node);
     looks.add(() => {
@@ -126,13 +119,11 @@ export async function startCold({
 
   await group.run(async () => {
     const gapMs = style === 'a minute apart' ? 60_000 : 0;
-    const delayOf = (name: string, i: number) => i * gapMs + (isWrongLast && name === wrong ? 20_000 : 0);
     const starts = names.map((name, i) =>
-      start(name, delayOf(name, i) + choose([0, 50, 400]), choose([0, 20, 200])),
+      start(name, i * gapMs + choose([0, 50, 400]), choose([0, 20, 200])),
     );
-    const nodes =
-      style === 'client-only' ? LISTENING.map((name) => group.start(name, LISTENING, { expect: 3 })) : [];
-    const lastStartMs = Math.max(...names.map(delayOf));
+    const nodes = style === 'together' ? [] : keepers.map((name) => group.start(name));
+    const lastStartMs = (count - 1) * gapMs;
     const isSettled = () => !fault && [...hosts.values()].every(({ reasons }) => reasons?.length === 0);
     for (let ms = 0; ms < lastStartMs + WATCHED_MS[isSettled() ? 'healthy' : 'faulty']; ms += LOOK_MS) {
       for (const look of looks) look();

@@ -1,7 +1,7 @@
 // Notices an owner whose node takes no connections from us, although it keeps its actors.
 //
-// Such a node still dials its peers, so it keeps its lease and notices nothing. It is told at its `url`, and only warns:
-// its own clients are served, and so are other hosts as long as some holder has a connection to it.
+// Such a node still dials the keepers, so it keeps its lease and notices nothing. It is told at its `url`, and only warns:
+// its own clients are served, and other hosts still find its actors through the keepers.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -27,16 +27,8 @@ export class FailedPings {
     this.#deps = deps;
   }
 
-  /** Resolves like the PING to this owner, but to `undefined` if that fails. */
-  async watch(owner: Contact, ping: Promise<Contact | undefined>): Promise<Contact | undefined> {
-    try {
-      const held = await ping;
-      this.#streaks.delete(hostKeyOf(owner));
-      return held;
-    } catch {
-      this.onFailure(owner);
-      return undefined;
-    }
+  onResponse(owner: Contact): void {
+    this.#streaks.delete(hostKeyOf(owner));
   }
 
   onFailure(owner: Contact): void {

@@ -65,14 +65,16 @@ class Stage {
     const node = await Disgover.start({
       transport: tcp(),
       seeds,
+      // The first host stays until the end.
+      ...(seeds.length === 0 && { keepers: 'self' }),
+      maxLeaseMs: 60_000,
       replicas: 3,
-      expect: 1,
       runtime: this.#runtime,
     });
     const server = createServer({ keepAliveTimeout: HANG_MS });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const limits = { leaseMs: 60_000, idleMs: 5_000, maxActors };
+    const limits = { idleMs: 5_000, maxActors };
     const deactivate = (seed: string) => sleep(chooser(Number(seed))([0, 0, 5, 30]));
     const rooms = actors(node, { prefix: 'room/', url, activate: (name) => name, deactivate, ...limits });
     const nameOf = ({ url = '' }: IncomingMessage) => url.split('/')[1] as string;

@@ -87,6 +87,13 @@ describe('attach', () => {
       expect(both.map(({ rooms }) => rooms.counters.activated)).to.deep.equal([1, 0]);
     });
 
+    it('gives 404 to many requests at once, and leaves the name free', async () => {
+      const host = await hosts.start(onlyRunning);
+      const answers = await Promise.all(Array.from({ length: 5 }, () => post(host, '/a')));
+      expect(answers.map(({ status }) => status)).to.deep.equal(Array(5).fill(404));
+      expect(await host.rooms.locate('a')).to.include({ isMine: true });
+    });
+
     it('gives 404 for the actor of a host that has crashed @slow', async () => {
       const options = { ...onlyRunning, leaseMs: 2_000 };
       const [owner, front] = await hosts.ownerAndFront(options, options);

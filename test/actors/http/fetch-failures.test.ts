@@ -13,9 +13,7 @@ describe('`fetch` of an actor rejects', () => {
 
   it('if its kind is not attached, at the owner and elsewhere', async () => {
     const both = await hosts.ownerAndFront({ nameOf: firstSegmentOf });
-    const wallets = both.map(({ node, url }) =>
-      actors(node, { prefix: 'wallet/', url, leaseMs: 60_000, activate: () => 0 }),
-    );
+    const wallets = both.map(({ node, url }) => actors(node, { prefix: 'wallet/', url, activate: () => 0 }));
     await wallets[0]?.locate('ada');
     for (const { code, message } of await Promise.all(
       wallets.map((kind) => kind.fetch('ada').catch((error) => error)),

@@ -41,7 +41,7 @@ describe('`fetch` of an actor', () => {
     hosts.handle = async ({ headers, rawHeaders, headersDistinct }, response) =>
       response.end(JSON.stringify([headers, rawHeaders, headersDistinct]));
     const key = (await front.node.find({ name: 'room/a' }))?.actorKey as string;
-    expect(key).to.have.length(18);
+    expect(key).to.have.length(16);
     expect(JSON.stringify([await send(front, 'a'), await front.rooms.locate('a')])).not.to.include(key);
   });
 

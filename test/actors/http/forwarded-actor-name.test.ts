@@ -44,9 +44,4 @@ describe('the name that a forwarding host has chosen', () => {
     expect(await post(owner, '/public', '', forged)).to.include({ status: 500 });
     expect(hosts.seen).to.deep.equal([]);
   });
-
-  it('is asked of hosts of 0.9.0, by the end of the key', async () => {
-    const [{ node }] = await hosts.ownerAndFront();
-    expect((await node.find({ name: 'room/a' }))?.actorKey).to.match(/\.n$/);
-  });
 });

@@ -128,7 +128,7 @@ describe('a host that forwards', () => {
     try {
       await once(sidecar.listen(0, '127.0.0.1'), 'listening');
       const arrived = withResolvers<unknown>();
-      const options = { url: `http://127.0.0.1:${(sidecar.address() as AddressInfo).port}`, leaseMs: 60_000 };
+      const options = { url: `http://127.0.0.1:${(sidecar.address() as AddressInfo).port}` };
       const rooms = actors(node, {
         prefix: 'room/',
         ...options,

@@ -68,7 +68,7 @@ describe('the first check of a url', () => {
     it(`fails behind a broken sidecar at ${name}`, async () => {
       const old = await hosts.start({ nameOf, node });
       const host = await hosts.start({ nameOf, node, url: `http://${name}:${await brokenSidecar()}` });
-      expect([await resultOf(host), reasonsOf(old)]).to.deep.equal([['unreachable'], []]);
+      expect([await resultOf(host), await resultOf(old)]).to.deep.equal([['unreachable'], []]);
     });
 
   it('fails among client-only hosts too', async () => {
@@ -107,7 +107,7 @@ describe('the first check of a url', () => {
     await hosts.start({ nameOf });
     const other = await hosts.start({ prefix: 'other/' });
     const url = `http://127.0.0.1:${await brokenSidecar()}`;
-    const host = { rooms: actors(other.node, { prefix: 'room/', url, leaseMs: 60_000, activate: () => 0 }) };
+    const host = { rooms: actors(other.node, { prefix: 'room/', url, activate: () => 0 }) };
     const server = createServer();
     host.rooms.attach(server, nameOf);
     expect(reasonsOf(host)).to.deep.equal([]);

@@ -145,6 +145,23 @@ describe('actors over HTTP', () => {
       expect(pinged).to.deep.equal([]);
     });
 
+    it('reaches an actor that is not announced, and follows it to its next host', async () => {
+      const options = { announce: false };
+      const [owner, front] = await hosts.ownerAndFront(options, options);
+      const gateway = await hosts.start({ ...options, maxActors: 0 });
+      for (const host of [front, gateway]) expect(await post(host, '/a')).to.include({ host: '0' });
+      await owner.rooms.drain();
+      for (const host of [gateway, owner]) expect(await post(host, '/a')).to.include({ host: '1' });
+      expect(await gateway.node.find({ name: 'room/a' })).to.equal(undefined);
+    });
+
+    it('gets 503 if the address of the keeper leads to none, and only the operator learns the remedy', async () => {
+      const { node } = await hosts.start();
+      const host = await hosts.start({ node: { keepers: [node.contact] } });
+      expect(await post(host, '/a')).to.include({ status: 503, text: 'ERR_NO_KEEPERS\n' });
+      expect(String(hosts.failures[0]?.error)).to.include('Give the option keepers');
+    });
+
     it('that another host has forwarded is never forwarded again', async () => {
       const [, front] = await hosts.ownerAndFront();
       for (const purpose of ['call', 'activate'])

@@ -17,7 +17,7 @@ async function startHost(label: string, seed?: Disgover) {
   const node = await Disgover.start({
     runtime,
     transport: ws({ server }),
-    ...(seed && { seeds: [seed.contact] }),
+    ...(seed ? { seeds: [seed.contact] } : { keepers: 'self' }),
   });
   const rooms = actors(node, { prefix: 'room/', url, activate: () => label });
   rooms.attach(server, () => 'lobby');
@@ -63,7 +63,8 @@ describe('a node on a server with other WebSockets', () => {
       let node!: Disgover;
       let detach = () => {};
       const steps = {
-        node: async () => (node = await Disgover.start({ runtime, transport: ws({ server }) })),
+        node: async () =>
+          (node = await Disgover.start({ runtime, transport: ws({ server }), keepers: 'self' })),
         sockets: () =>
           new WebSocketServer({ server }).on('connection', (socket, request) => {
             seen.add(request.url);

@@ -3,7 +3,6 @@ import type { Duplex } from 'node:stream';
 import { expect } from 'chai';
 import { ActorHosts, join } from '../../support/actor-hosts.js';
 import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
-import { until } from '../../support/until.js';
 
 const LEASE_MS = 60_000;
 
@@ -30,10 +29,7 @@ describe('the messages of an open socket, after a pause that has outlasted the l
   async function openSocket() {
     const runtime = new JumpingRuntime();
     const options = { node: { runtime }, leaseMs: LEASE_MS, idleMs: Infinity };
-    const [other, owner] = [await hosts.start(options), await hosts.start(options)];
-    await until(() => other.node.state === 'joined');
-    // The join must not fall into the time about which the owner asks. A first node may join again later, so the owner is second.
-    runtime.jumpMs += LEASE_MS / 4;
+    const owner = await hosts.start(options);
     const [[, atActor], client] = await Promise.all([once(owner.server, 'upgrade'), join(owner)]);
     /** For each chunk that the actor reads, whether its lease was suspended. */
     const reads: boolean[] = [];
@@ -41,7 +37,7 @@ describe('the messages of an open socket, after a pause that has outlasted the l
     const pause = () => {
       runtime.jumpMs += 2 * LEASE_MS;
     };
-    return { ...client, other, reads, pause };
+    return { ...client, reads, pause };
   }
 
   it('wait until the host has resumed its actors, and keep their order', async () => {
@@ -53,13 +49,13 @@ describe('the messages of an open socket, after a pause that has outlasted the l
     socket.close(1_000);
     pause();
     expect(await closed).to.equal(1_000);
-    expect(echoes).to.deep.equal(messages.map((message) => `${message} at 1`));
+    expect(echoes).to.deep.equal(messages.map((message) => `${message} at 0`));
     expect(reads).not.to.include(true);
   });
 
   it('never reach an actor that is lost', async () => {
-    const { socket, closed, other, reads, pause } = await openSocket();
-    await other.node.close();
+    const { socket, closed, reads, pause } = await openSocket();
+    await hosts.keeper.restart();
     socket.send('late');
     pause();
     await closed;
