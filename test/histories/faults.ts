@@ -1,4 +1,4 @@
-// The kinds of fault that all four models meet. To add one, add a function to this table.
+// The kinds of fault that all models meet. To add one, add a function to this table.
 //
 // A model need not know how a fault works, only which of three effects it has. The steps of each family choose the hosts
 // and the duration. The seed chooses one kind for each effect, and `--fault NAME` overrides that choice.

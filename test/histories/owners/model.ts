@@ -8,7 +8,8 @@
 //    leases and two seconds. If a claimant crashes or loses a keeper meanwhile, it may leave pledges behind, and the limit
 //    is two leases and two seconds. This also holds during faults.
 // 6. A healthy owner keeps its claim if a majority of any age has responded to it since it won, or for a lease and two seconds.
-// 7. A minute after the last fault, each claim, call and fresh find of a job leads to its owner.
+// 7. A minute after the last fault, each claim, call and fresh find of a job leads to its owner. Like any
+//    contact, that of a claim may be missing once all its holders can have crashed.
 //
 // The terms of rules 5 and 6 follow from what the history did, and never from what a node believes:
 //
@@ -160,10 +161,16 @@ export class Model {
     for (const host of some(choose, scene.hosts, 3))
       for (const job of JOBS) {
         const { node, program } = host.started as NonNullable<Host['started']>;
-        if (scene.history.program !== 'unannounced actors')
+        if (this.#isAnnounced(job))
           await check(host, job, 'find', node.find({ name: job }, { fresh: true }).then(hostIn));
         if (host.claims) await check(host, job, 'claim', program.ownerOf(job));
       }
+  }
+
+  #isAnnounced(job: string): boolean {
+    const { history, crashedAt } = this.#scene;
+    const wonAt = this.#tenureOf(job)?.wonAt ?? Infinity;
+    return history.program !== 'unannounced actors' && crashedAt.filter((at) => at >= wonAt).length < history.replicas;
   }
 
   #tenureOf(job: string): Tenure | undefined {

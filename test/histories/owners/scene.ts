@@ -22,6 +22,8 @@ export class OwnerScene extends Scene<OwnerHistory, Host> {
   hosts: readonly Host[] = [];
   /** What the next process starts with. */
   readonly settings: { list: readonly string[]; maxLeaseMs: number; leasesMs: readonly number[] };
+  /** When listening processes have crashed. */
+  readonly crashedAt: number[] = [];
   readonly #machinesByAddress = new Map<string, string>();
   #started = 0;
   #places = 0;
@@ -111,6 +113,7 @@ export class OwnerScene extends Scene<OwnerHistory, Host> {
   kill(host: Host, options?: { readonly silent: boolean }): void {
     if (host.state === 'exited') return;
     if (host.state === 'runs') this.note(host, options?.silent ? 'vanishes' : 'is killed');
+    if (host.state === 'runs' && host.role !== 'client') this.crashedAt.push(this.now);
     host.state = 'exited';
     this.hosts = this.hosts.filter((other) => other !== host);
     this.group.kill(host.machine, options);
