@@ -68,8 +68,10 @@ spec:
         - name: agent
           image: disgover:0.9.0
           args:
-            # A new pod has a new address. It finds its seat by dialling the keepers' names, which are resolved at each connection.
+            # A new pod has a new IP address, but keeps its name, which is resolved at each connection.
             - --listen=tcp://$(POD_IP):6742
+            # Without this, a new pod would pass its probe before DNS leads to it, and the next keeper would be stopped.
+            - --advertise=tcp://$(POD_NAME).shop-nodes:6742
             - --keeper=tcp://shop-node-0.shop-nodes:6742
             - --keeper=tcp://shop-node-1.shop-nodes:6742
             - --keeper=tcp://shop-node-2.shop-nodes:6742
@@ -78,6 +80,8 @@ spec:
             - --require-identity
             - --max-lease=10s
           env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
           ports:

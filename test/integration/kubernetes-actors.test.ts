@@ -69,7 +69,9 @@ describe('the manifests of a group that scales', () => {
     const withoutPlaces = (text: string) =>
       text.replace(/\S*(?:tcp:|secret)(?<!--secret)\S*/g, '').split(/\s+/);
     const manual = sample('keeper-agent').replace('disgover agent', '').replaceAll('\\', '').trim();
-    const manifest = containerOf(nodes).args?.join(' ').replaceAll('=', ' ') as string;
+    // The manual's seats are IP addresses, so its keepers advertise what they listen on.
+    const args = containerOf(nodes).args?.filter((arg) => !arg.startsWith('--advertise='));
+    const manifest = args?.join(' ').replaceAll('=', ' ') as string;
     expect(withoutPlaces(manifest)).to.deep.equal(withoutPlaces(manual));
   });
 
@@ -99,6 +101,11 @@ describe('the manifests of a group that scales', () => {
           await until(() => passes(i, probe));
       const visits = [await visit(3), await visit(4)].map((text) => JSON.parse(text ?? '{}').visits);
       expect(visits).to.deep.equal([1, 2]);
+
+      const members = () => get(0, 'http://127.0.0.1:8642/v1/members?state=alive');
+      await until(async () => JSON.parse((await members()) ?? '{}').members?.length === 3);
+      const found = () => get(0, `http://127.0.0.1:8642/v1/names/${encodeURIComponent('room/lobby')}`);
+      await until(async () => (await found())?.includes(addressOf(3)) === true);
 
       expect(await containers.stop(2)).to.equal(0);
       const other = await get(0, `http://${addressOf(4)}:8080/rooms/attic`);
