@@ -214,7 +214,7 @@ describe('the package', function () {
       const settings = { HOST_IP: '127.0.0.1', GROUP: 'shop', SECRET_FILE: 'secret', SHUTDOWN_DELAY_MS: '0' };
       const running = execute(process.execPath, ['main.js'], {
         cwd: host,
-        env: { ...env, ...ports, ...settings, DATABASE_URL: '', SEEDS: `tcp://127.0.0.1:${ports.NODE_PORT}` },
+        env: { ...env, ...ports, ...settings, DATABASE_URL: '', KEEPERS: 'self' },
       });
       running.child.stdout?.once('data', () => running.child.kill('SIGTERM'));
       expect((await running).stdout).to.include('host stopped');
