@@ -11,50 +11,6 @@ async function outcomes(agent: Machine): Promise<unknown[]> {
   return [...new Set(answers.map(outcome))];
 }
 
-async function probes(agent: Machine): Promise<unknown[]> {
-  const { status, json } = await agent.ask('GET', '/v1/health');
-  return [json.status, status, (await agent.ask('OPTIONS', '/v1/health')).status];
-}
-
-describe('an agent with max_lease', () => {
-  it('fails its readiness probes while it is young, but serves its list', () => {
-    const world = new AgentMachines(() => ({ quorum: 2, maxLeaseMs: 10_000 }));
-    return world.runtime.run(async () => {
-      await world.add();
-      const agent = await world.add();
-      await world.runtime.sleep(8_000);
-      expect(await probes(agent)).to.deep.equal(['young', 503, 503]);
-      expect(outcome(await agent.ask('GET', '/v1/health/service/web'))).to.equal(200);
-      await world.runtime.sleep(2_000);
-      expect(await probes(agent)).to.deep.equal(['ok', 200, 200]);
-      for (const machine of world.machines) await machine.stop('close');
-    });
-  });
-
-  for (const [title, options, expected] of [
-    ['fails them below its quorum, but serves its list', { maxLeaseMs: 10_000 }, ['below-quorum', 503, 503]],
-    ['differs from one with only a quorum, which stays ready below it', {}, ['ok', 200, 200]],
-  ] as const)
-    it(title, () => {
-      const world = new AgentMachines(() => ({ quorum: 2, ...options }));
-      return world.runtime.run(async () => {
-        const [agent, ...others] = [await world.add(), await world.add(), await world.add()] as const;
-        const probesAfter = async (seconds: number) => {
-          for (let i = 0; i < seconds; i += 5) await Promise.all([probes(agent), world.runtime.sleep(5_000)]);
-          return probes(agent);
-        };
-        expect(await probesAfter(15)).to.deep.equal(['ok', 200, 200]);
-        const heal = world.partition([agent], others);
-        expect(await probesAfter(30)).to.deep.equal(expected);
-        expect(outcome(await agent.ask('GET', '/v1/health/service/web'))).to.equal(200);
-        for (const other of others) expect(await probes(other)).to.deep.equal(['ok', 200, 200]);
-        heal();
-        expect(await probesAfter(60)).to.deep.equal(['ok', 200, 200]);
-        for (const machine of world.machines) await machine.stop('close');
-      });
-    });
-});
-
 describe('an agent that reaches none of its seeds', () => {
   it(
     'accepts writes, and gives load balancers no list until it has joined',

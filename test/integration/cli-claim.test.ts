@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { built, Command, run } from '../support/command.js';
+import { freePort } from '../support/free-port.js';
 import { needs, skip, suiteNeeds } from '../support/needs.js';
 import { endAll, runQuickly, startNodeQuickly } from '../support/quick-command.js';
 import { sized } from '../support/size.js';
@@ -18,8 +19,14 @@ describe('disgover claim', () => {
   suiteNeeds('sleep');
   before(built);
   beforeEach(async () => {
-    // The long lease outlasts the pauses of a busy machine.
-    target = ['job', '--lease', '2m', '--seed', (await startNodeQuickly('--no-cluster')).address];
+    // A node that is the whole group is its own keeper, and grants a lease that outlasts the pauses of a busy machine.
+    target = [
+      'job',
+      '--lease',
+      '2m',
+      '--seed',
+      (await startNodeQuickly('--no-cluster', '--expect', '1')).address,
+    ];
   });
   afterEach(endAll);
 
@@ -29,21 +36,17 @@ describe('disgover claim', () => {
     expect(await tryOnce()).to.include({ code: 0 });
   });
 
-  it('refuses a --max-lease that is shorter than --lease, or has no --quorum', async () => {
-    for (const flags of [
-      ['--max-lease', '1m', '--quorum', '1'],
-      ['--max-lease', '2m'],
-    ]) {
-      const { code, stderr } = await start('true', ...flags).ended;
-      expect(code).to.equal(64);
-      expect(stderr).to.include('--max-lease');
-    }
+  it('refuses a --max-lease that is shorter than --lease', async () => {
+    const { code, stderr } = await start('true', '--max-lease', '1m').ended;
+    expect(code).to.equal(64);
+    expect(stderr).to.include('--max-lease');
   });
 
   it('takes its default lease from --max-lease', async () => {
-    const terms = ['--quorum', '1', '--max-lease', '2s'];
-    const { address } = await startNodeQuickly('--no-cluster', ...terms);
-    const { code } = await run('claim', 'job', '--seed', address, ...terms, '--', 'sh', '-c', 'exit 3');
+    const address = `tcp://127.0.0.1:${await freePort()}`;
+    const terms = ['--keeper', address, '--max-lease', '2s'];
+    await startNodeQuickly('--no-cluster', '--listen', address, ...terms);
+    const { code } = await run('claim', 'job', ...terms, '--', 'sh', '-c', 'exit 3');
     // A busy machine can lose so short a lease, but only after it has won.
     expect(code).to.be.oneOf([3, 77]);
   });

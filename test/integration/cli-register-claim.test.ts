@@ -8,7 +8,7 @@ describe('disgover register --claim and find --watch', () => {
   afterEach(endAll);
 
   it('give a name to the first command, and show its owner to the others', async () => {
-    const { address } = await startNodeQuickly('--no-cluster', '--replicas', '3');
+    const { address } = await startNodeQuickly('--no-cluster', '--expect', '1', '--replicas', '3');
     const target = ['--name', 'cart', '--seed', address, '--replicas', '3'];
     const owner = startQuickly('register', '--claim', ...target, '--data', '"first"');
     expect(await owner.firstLine).to.match(/^claimed .*cart/);
@@ -24,7 +24,7 @@ describe('disgover register --claim and find --watch', () => {
   });
 
   it('let a command with --wait follow the owner, or time out', async () => {
-    const { address } = await startNodeQuickly('--no-cluster');
+    const { address } = await startNodeQuickly('--no-cluster', '--expect', '1');
     const claim = ['register', '--claim', '--wait', '--name', 'cart', '--seed', address, '--json'];
     const owner = startQuickly(...claim);
     await owner.firstLine;
@@ -34,12 +34,15 @@ describe('disgover register --claim and find --watch', () => {
     expect(JSON.parse(await standby.firstLine).data).to.equal('second');
   });
 
-  it('win a name only once the group has as many nodes as --quorum @slow', async () => {
-    const { address } = await startNodeQuickly('--no-cluster', '--quorum', '2');
-    const group = ['--seed', address, '--quorum', '2'];
+  it('win a name only once a majority of the keepers runs @slow', async () => {
+    const addresses = await Promise.all([1, 2, 3].map(async () => `tcp://127.0.0.1:${await freePort()}`));
+    const group = [...addresses.flatMap((address) => ['--keeper', address]), '--max-lease', '2s'];
+    const startKeeper = (i: number) =>
+      startNodeQuickly('--no-cluster', '--listen', addresses[i] as string, ...group);
+    await startKeeper(0);
     const claim = ['register', '--claim', '--wait', '--name', 'cart', ...group];
-    expect(await runQuickly(...claim, '--timeout', '2s')).to.include({ code: 75, stdout: '' });
-    await startNodeQuickly('--no-cluster', ...group);
+    expect(await runQuickly(...claim, '--timeout', '3s')).to.include({ code: 75, stdout: '' });
+    await startKeeper(1);
     expect(await startQuickly(...claim).firstLine).to.match(/^claimed .*cart/);
   });
 

@@ -20,6 +20,10 @@ interface StoryOptions {
   readonly agent?: Partial<AgentOptions>;
 }
 
+/** The three agents of a story, for the option `keepers`. */
+export const KEEPERS = [1, 2, 3].map((host) => `memory://127.1.0.${host}:7000`);
+export const AS_KEEPERS: StoryOptions = { node: () => ({ keepers: KEEPERS }) };
+
 /** A node of the library that is no member. */
 export function plainNode({ network, runtime }: AgentMachines, { host, port }: Machine): Promise<Disgover> {
   const transport = memory({ network, host: '127.1.2.1', port: 7_000 });

@@ -7,6 +7,7 @@ import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import type { Agent } from '../../../src/agent/index.js';
 import { idOf } from '../../../src/index.js';
+import { tcp } from '../../../transports/tcp/index.js';
 import { launchChromium } from '../../support/chromium.js';
 import { freePort } from '../../support/free-port.js';
 import { needs } from '../../support/needs.js';
@@ -142,6 +143,23 @@ describe('the page of an agent', () => {
       await page.route('**/v1/health', (route) => route.fulfill({ status: 503, json }));
       await page.reload();
       await page.getByText(text).filter({ hasText: message }).waitFor();
+    }
+  });
+
+  it('shows which keepers are young or missing', async () => {
+    const [port, other] = [await freePort(), await freePort()];
+    const keepers = [port, other].map((one) => `tcp://127.0.0.1:${one}`);
+    const transport = tcp({ host: '127.0.0.1', port });
+    const keeper = await start({ node: { transport, keepers, maxLeaseMs: 600_000, expect: 1 } });
+    try {
+      await page.goto(keeper.http);
+      await page.getByText('This keeper does not count for new claims yet').waitFor();
+      await page.getByRole('link', { name: 'young health' }).click();
+      const items = page.getByRole('list', { name: 'Keepers' }).getByRole('listitem');
+      await items.filter({ hasText: `${keepers[0]} young this agent` }).waitFor();
+      await items.filter({ hasText: `${keepers[1]} missing` }).waitFor();
+    } finally {
+      await keeper.close();
     }
   });
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { plainNode, put, type Story, story } from '../../support/simulated-agents.js';
+import { AS_KEEPERS, plainNode, put, type Story, story } from '../../support/simulated-agents.js';
 
 const PORT = '127.0.0.1:5432';
 const data = { port: 5432 };
@@ -38,7 +38,7 @@ for (const [trouble, { begin, end }] of Object.entries(troubles))
         await end(told);
         await told.sleep(5_000);
         expect(await told.agreed('db')).to.eql(data);
-      });
+      }, AS_KEEPERS);
 
     it(
       'loses at a member, and names the entry',
@@ -49,13 +49,14 @@ for (const [trouble, { begin, end }] of Object.entries(troubles))
     );
 
     it(
-      'stays undecided at a node that is no member',
-      during(async ({ world, b }) => {
-        const node = await plainNode(world, b);
-        const outcome = await node.claim(claimed).catch(({ code }) => code);
-        await node.close();
-        expect(outcome).to.equal('ERR_CLAIM_UNDECIDED');
-      }),
+      'wins at a node that is no member, which cannot see the entry',
+      story(async (told) => {
+        await put(told.a, 'db', entry);
+        await begin(told);
+        await told.sleep(3_000);
+        const node = await plainNode(told.world, told.b);
+        expect((await node.claim(claimed)).isMine).to.equal(true);
+      }, AS_KEEPERS),
     );
 
     it(
@@ -67,6 +68,6 @@ for (const [trouble, { begin, end }] of Object.entries(troubles))
         await told.a.stop('kill');
         await told.sleep(60_000);
         expect((await told.b.node.claim(claimed)).isMine).to.equal(true);
-      }),
+      }, AS_KEEPERS),
     );
   });

@@ -5,7 +5,15 @@ import { gSet } from '../../../arbiters/g-set.js';
 import { signed } from '../../../arbiters/signed.js';
 import { Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { outcome, plainNode, put, remove, type Story, story } from '../../support/simulated-agents.js';
+import {
+  AS_KEEPERS,
+  outcome,
+  plainNode,
+  put,
+  remove,
+  type Story,
+  story,
+} from '../../support/simulated-agents.js';
 
 async function outsider({ world, b, sleep }: Story, options: Partial<DisgoverOptions> = {}) {
   const transport = memory({ network: world.network, host: '127.1.0.99', port: 1 });
@@ -52,7 +60,7 @@ describe('a name that a node outside the cluster has claimed', () => {
         expect(lost.aborted).to.equal(false);
         await release();
         expect(outcome(await put(b, 'job', body, headers))).to.equal(201);
-      }),
+      }, AS_KEEPERS),
     );
 });
 

@@ -5,7 +5,7 @@ import { signed } from '../../../arbiters/signed.js';
 import { Disgover } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { identityOf } from '../../support/agent-machines.js';
-import { put, type Story, story } from '../../support/simulated-agents.js';
+import { KEEPERS, put, type Story, story } from '../../support/simulated-agents.js';
 
 const NAMES = ['db', 'api', 'job', 'web', 'mail', 'shop'];
 const LATER_HOST = '127.1.2.1';
@@ -18,7 +18,7 @@ interface Group extends Story {
 
 /** With a small `k`, some names have no member among their holders. */
 function withOutsiders(k: number, tell: (group: Group) => Promise<void>) {
-  const options = () => ({ k, ...signed({ identity: identityOf('owner') }) });
+  const options = () => ({ k, keepers: KEEPERS, ...signed({ identity: identityOf('owner') }) });
   return story(
     async (told) => {
       const { world, c, sleep } = told;
