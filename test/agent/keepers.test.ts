@@ -135,7 +135,7 @@ describe('agents that are keepers', () => {
     ],
   ] as const satisfies readonly [string, Setup['agent']][])
     it(
-      `dial themselves without a log line, a refusal or a counted event ${where}`,
+      `dial themselves without a log line, a refusal or a counted error ${where}`,
       amongKeepers(
         async (world, keepers) => {
           await world.runtime.sleep(60_000);
@@ -159,6 +159,21 @@ describe('agents that are keepers', () => {
         { agent },
       ),
     );
+});
+
+describe('a keeper that waits for its admission', () => {
+  it('dials itself without a log line or a refusal', () => {
+    const world = new AgentMachines(() => ({ keepers: KEEPERS.slice(0, 1) }));
+    return world.runtime.run(async () => {
+      const keeper = await world.add('agent', { requireControl: true });
+      await world.runtime.sleep(60_000);
+      const seen: unknown[] = [];
+      world.onLog = (_machine, message) => seen.push(message);
+      keeper.node.on('refused', (refused) => seen.push(refused));
+      await world.runtime.sleep(120_000);
+      expect([keeper.cluster.control.state, seen]).to.eql(['guest', []]);
+    });
+  });
 });
 
 describe('an agent that is no keeper', () => {
