@@ -32,7 +32,7 @@ export function settingsOf<Actor>(
   const { prefix, url, activate, deactivate, data = {}, tls = {}, trustProxy = true } = options;
   const { idleMs = 60_000, leaseMs = maxLeaseMs, graceMs = 10_000 } = options;
   // While the keepers are young, a claim waits for maxLeaseMs, however short its own lease is.
-  const { timeoutMs = maxLeaseMs + TIMEOUT_BEYOND_LEASE_MS } = options;
+  const { timeoutMs = Math.max(maxLeaseMs, leaseMs) + TIMEOUT_BEYOND_LEASE_MS } = options;
   const { maxWaiting = 10_000, maxActors = 100_000, announce = true } = options;
   if (typeof prefix !== 'string' || prefix === '')
     throw badValue('actors: prefix', 'a string such as "room/"', prefix);

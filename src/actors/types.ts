@@ -42,7 +42,7 @@ export interface ActorsOptions<Actor, Data extends object = object> {
    * an `arbiterAdmission` announces its actors anyway, because only the holders can refuse a name. Default true.
    */
   readonly announce?: boolean | undefined;
-  /** How long a call may wait for its actor. Default: 15000 more than the node's `maxLeaseMs`. */
+  /** How long a call may wait for its actor. Default: 15000 more than the node's `maxLeaseMs`, or than a longer `leaseMs`. */
   readonly timeoutMs?: number | undefined;
   /** How long a stop lets running calls go on before it closes their connections. Default 10000. */
   readonly graceMs?: number | undefined;
