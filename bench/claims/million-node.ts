@@ -11,6 +11,9 @@ let node: Disgover;
 let carts: ReturnType<typeof actors> | undefined;
 
 const calls = {
+  /** Responds once the process has loaded its modules. */
+  load: (_: undefined) => {},
+
   /** A node without a port is client-only. */
   async start({ port, ...options }: { keepers: readonly string[]; heldBytes: number; port?: number }) {
     const transport = tcp(port === undefined ? { listen: false } : { host: '127.0.0.1', port });

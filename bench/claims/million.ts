@@ -41,8 +41,9 @@ export function million({ actors: wanted }: Parameters): Promise<Figure[]> {
     };
     const start = async (own: { port?: number }) => {
       const member = group.start<Calls>(PROGRAM);
-      await member.call('start', { ...options, ...own });
+      await member.call('load');
       const from = performance.now();
+      await member.call('start', { ...options, ...own });
       await untilReady(member);
       return { member, seconds: (performance.now() - from) / 1_000 };
     };
