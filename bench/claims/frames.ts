@@ -7,10 +7,10 @@ import type { Parameters } from './flags.js';
 import { actorsOf, newGroup, ONE_WAY_MS } from './simulated.js';
 
 const HOSTS = 17;
-const CALLS = 10 * HOSTS;
+const CALLS = 101;
 /** Each call has ended, with its announce, before the next begins. */
 const EVERY_MS = 200;
-const SETTLE_MS = 40_000;
+const SETTLE_MS = 300_000;
 
 type Caller = (node: Disgover) => (name: string) => Promise<unknown>;
 
@@ -25,36 +25,27 @@ function startAt(node: Disgover, announce: boolean) {
   return (name: string) => host.locate(name);
 }
 
+/** One host that is no keeper makes the calls. The fewest frames are those of a call that meets no upkeep. */
 export async function frames({ seed }: Parameters): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const [title, caller] of Object.entries(callers)) {
-    const [idle, busy] = [await measure(seed, caller, 0), await measure(seed, caller, CALLS)];
-    figures.push(
-      { name: `${title}: round trips`, value: median(busy.times) / (2 * ONE_WAY_MS), unit: '' },
-      { name: '  frames, beyond those of an idle group', value: (busy.sent - idle.sent) / CALLS, unit: '' },
-    );
-  }
-  return figures;
-}
-
-/** The hosts that are no keepers make the calls in turn. Each owns a name before, so it renews a lease already. */
-async function measure(seed: number, caller: Caller, count: number) {
-  const times: number[] = [];
-  let sent = 0;
-  await newGroup(seed).run(async (group) => {
-    const { runtime, network } = group;
-    await group.startKeepers();
-    await group.startMany(HOSTS);
-    const calls = group.all.slice(-HOSTS).map(caller);
-    await Promise.all(calls.map((call, i) => call(`first-${i}`)));
-    await runtime.sleep(SETTLE_MS);
-    const before = network.counts.frames;
-    const timed = Array.from({ length: count }, async (_, i) => {
-      await runtime.sleep(i * EVERY_MS);
-      times.push(await group.msOf(calls[i % HOSTS]?.(`name-${i}`) as Promise<unknown>));
+  for (const [title, caller] of Object.entries(callers))
+    await newGroup(seed).run(async (group) => {
+      const { runtime, network } = group;
+      await group.startKeepers();
+      await group.startMany(HOSTS);
+      const call = caller(group.get('node-0'));
+      await runtime.sleep(SETTLE_MS);
+      const [trips, sent]: [number[], number[]] = [[], []];
+      for (let i = 0; i < CALLS; i++) {
+        const before = network.counts.frames;
+        const [ms] = await Promise.all([group.msOf(call(`name-${i}`)), runtime.sleep(EVERY_MS)]);
+        trips.push(ms / (2 * ONE_WAY_MS));
+        sent.push(network.counts.frames - before);
+      }
+      figures.push(
+        { name: `${title}: round trips`, value: median(trips), unit: '' },
+        { name: '  frames', value: Math.min(...sent), unit: '' },
+      );
     });
-    await Promise.all([...timed, runtime.sleep(CALLS * EVERY_MS)]);
-    sent = network.counts.frames - before;
-  });
-  return { times, sent };
+  return figures;
 }
