@@ -21,3 +21,13 @@ describe('a host without another node', () => {
         expect(await ownerAt(host)).to.equal('one');
       }));
 });
+
+describe('a host whose seeds are a node that is its own keeper, and one that is none', () => {
+  it('starts actors', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.start('one', [], { expect: 1 });
+      await group.start('two', ['one']);
+      await group.start('three', ['one', 'two']);
+      expect(await ownerAt(hostAt(group, 'three', []))).to.equal('three');
+    }));
+});
