@@ -23,29 +23,21 @@ const MAX_DOWNTIME_MS = 3_000;
 const [FOURTH, FIFTH] = ['keeper-3', 'keeper-4'];
 const FIVE = [...KEEPER_HOSTS, FOURTH, FIFTH];
 
-interface Step {
-  play(group: SimulatedGroup): Promise<void>;
-  /** The gate for the longest claim. */
-  readonly mostMs: number;
-}
+/** No step should make a claim wait for longer. */
+const MOST_CLAIM_MS = 1_000;
 
-const steps: Readonly<Record<string, Step>> = {
-  restarts: { play: (group) => restartKeepers(group), mostMs: 1_000 },
-  reboots: { play: (group) => restartKeepers(group, KEEPER_HOSTS, true), mostMs: 1_000 },
-  'from 3 to 5': {
-    async play(group) {
-      await start(group, FOURTH, FIVE);
-      await restartKeepers(group, FIVE);
-      await start(group, FIFTH, FIVE);
-    },
-    mostMs: 1_000,
+const steps: Readonly<Record<string, (group: SimulatedGroup) => Promise<void>>> = {
+  restarts: (group) => restartKeepers(group),
+  reboots: (group) => restartKeepers(group, KEEPER_HOSTS, true),
+  async 'from 3 to 5'(group) {
+    await start(group, FOURTH, FIVE);
+    await restartKeepers(group, FIVE);
+    await start(group, FIFTH, FIVE);
   },
-  'from 5 to 3': {
-    async play(group) {
-      await restartKeepers(group);
-      for (const host of [FOURTH, FIFTH]) await group.take(host).close();
-    },
-    mostMs: 3 * LEASE_MS,
+  async 'from 5 to 3'(group) {
+    await group.take(FIFTH).close();
+    await restartKeepers(group);
+    await group.take(FOURTH).close();
   },
 };
 
@@ -85,7 +77,7 @@ export async function deploys({ names, seed }: Parameters): Promise<Figure[]> {
       await claim?.release().catch(() => {});
       return ms;
     };
-    for (const [title, { play, mostMs }] of Object.entries(steps)) {
+    for (const [title, play] of Object.entries(steps)) {
       const calls: Promise<number>[] = [];
       const ended = play(group).then(() => runtime.sleep(2 * LEASE_MS).then(() => true));
       do calls.push(timeClaim());
@@ -94,7 +86,7 @@ export async function deploys({ names, seed }: Parameters): Promise<Figure[]> {
       figures.push(
         { name: `${title}: claims won`, value: won.length, unit: '' },
         { name: '  failed', value: calls.length - won.length, unit: '', most: 0 },
-        { name: '  the longest', value: Math.round(Math.max(...won)), unit: 'ms', most: mostMs },
+        { name: '  the longest', value: Math.round(Math.max(...won)), unit: 'ms', most: MOST_CLAIM_MS },
         { name: '  actors that the owner has lost', value: names - owner.counters.active, unit: '', most: 0 },
       );
     }

@@ -81,8 +81,9 @@ export class Pods {
   }
 
   async shrinkToThree(): Promise<void> {
+    await this.#stopKeeper(FIFTH);
     await this.deployKeepers();
-    for (const keeper of [FOURTH, FIFTH]) await this.#stopKeeper(keeper);
+    await this.#stopKeeper(FOURTH);
   }
 
   /** An old host stops once a new one is ready, and the next new one starts meanwhile. */

@@ -50,8 +50,7 @@ const kinds: Readonly<Record<string, Kind>> = {
     spares: [],
   },
   'changes from 3 keepers to 5': { play: (pods) => pods.growToFive(), spares: ['failures', 'moves'] },
-  // New claims wait for about a lease here, which is as long as a client waits.
-  'changes from 5 keepers to 3': { play: (pods) => pods.shrinkToThree(), spares: ['moves'] },
+  'changes from 5 keepers to 3': { play: (pods) => pods.shrinkToThree(), spares: ['failures', 'moves'] },
   'deploys of both at once': {
     play: (pods) => Promise.all([pods.deployKeepers(), pods.deployHosts()]),
     spares: ['failures'],
