@@ -170,7 +170,10 @@ export class Model {
   #isAnnounced(job: string): boolean {
     const { history, crashedAt } = this.#scene;
     const wonAt = this.#tenureOf(job)?.wonAt ?? Infinity;
-    return history.program !== 'unannounced actors' && crashedAt.filter((at) => at >= wonAt).length < history.replicas;
+    return (
+      history.program !== 'unannounced actors' &&
+      crashedAt.filter((at) => at >= wonAt).length < history.replicas
+    );
   }
 
   #tenureOf(job: string): Tenure | undefined {
