@@ -70,8 +70,13 @@ export class Liveness {
     const registeredAt = this.#registeredAt.get(job) ?? -Infinity;
     if (this.#registrantsOf(job).length > 0 || now < registeredAt + MARGIN_MS) return false;
     this.#update();
-    const since = this.#outlooks.get(host)?.majoritySince() ?? Infinity;
-    return since <= Math.max(wonAt, now - host.leaseMs - MARGIN_MS);
+    const outlook = this.#outlooks.get(host) as Outlook;
+    const pledgeMs = this.#onSlowClock(LEASES.usual * this.#longestLeaseMs);
+    const mayLackPledge = [...this.#troubledAt].some(
+      ([rival, at]) => rival !== host && at < wonAt + MARGIN_MS && now < at + pledgeMs + MARGIN_MS,
+    );
+    if (mayLackPledge && !outlook.hasAllSince(wonAt)) return false;
+    return outlook.majoritySince() <= Math.max(wonAt, now - host.leaseMs - MARGIN_MS);
   }
 
   #update(): void {
@@ -110,7 +115,8 @@ export class Liveness {
     const hasLostClaimant = [...this.#troubledAt.values()].some((at) => at > since + 2 * SAMPLE_MS);
     const leasesMs = this.#longestLeaseMs * (hasLostClaimant ? LEASES.afterClaimant : LEASES.usual);
     const callMs = scene.history.program === 'claims' ? 0 : BETWEEN_CALLS_MS;
-    if (wait.ms <= this.#onSlowClock(leasesMs) + MARGIN_MS + callMs) return;
+    const wayMs = scene.history.isDistant ? 2 * scene.roundTripMs : 0;
+    if (wait.ms <= this.#onSlowClock(leasesMs) + MARGIN_MS + callMs + wayMs) return;
     this.#late.add(job);
     scene.fail(
       'late owner',

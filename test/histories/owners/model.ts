@@ -6,8 +6,11 @@
 // 4. In a deploy that waits for readiness, the jobs of a host that closes move without waiting for a lease.
 // 5. While a majority of old keepers responds to a healthy process that waits for a job, the job has an owner within 1.25
 //    leases and two seconds. If a claimant crashes or loses a keeper meanwhile, it may leave pledges behind, and the limit
-//    is two leases and two seconds. This also holds during faults.
+//    is two leases and two seconds. This also holds during faults. Distant hosts get two round trips more, and actors
+//    the time until their next call.
 // 6. A healthy owner keeps its claim if a majority of any age has responded to it since it won, or for a lease and two seconds.
+//    If a rival is lost just as the owner wins, a minority may keep that rival's pledge until it expires. For so long, the
+//    owner may need all keepers that it has.
 // 7. A minute after the last fault, each claim, call and fresh find of a job leads to its owner. Like any
 //    contact, that of a claim may be missing once all its holders can have crashed.
 //

@@ -24,6 +24,14 @@ export class Outlook {
     for (const keeper of responding) if (!since.has(keeper)) since.set(keeper, now);
   }
 
+  /** Whether all keepers of the present list have responded since then. */
+  hasAllSince(at: number): boolean {
+    return (
+      [...this.#respondsSince.values()].filter((since) => since <= at).length >=
+      this.#scene.settings.list.length
+    );
+  }
+
   /** Since when one majority has responded, counting each keeper from `countsFrom` at the earliest. `Infinity` if none does. */
   majoritySince(countsFrom: (keeper: Host) => number = () => 0): number {
     const times = [...this.#respondsSince]

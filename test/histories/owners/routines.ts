@@ -3,7 +3,7 @@
 // A partition may interrupt a change of the keepers' settings, while they differ.
 
 import assert from 'node:assert/strict';
-import { type Choose, oneIn, some } from '../../support/choose.js';
+import { type Choose, oneIn } from '../../support/choose.js';
 import type { Host } from './facts.js';
 import { type Aim, aimOf, cut } from './faults.js';
 import type { Routine } from './history.js';
@@ -28,14 +28,21 @@ async function replace(scene: OwnerScene, choose: Choose, hosts: readonly Host[]
   }
 }
 
+/** Half of the partitions run between the keepers with the new settings and those with the old ones. */
 async function maybeSplit(scene: OwnerScene, choose: Choose): Promise<void> {
   if (!oneIn(choose, 3)) return;
-  const side = some(choose, scene.hosts, Math.ceil(scene.hosts.length / 2));
+  const { list, maxLeaseMs } = scene.settings;
+  const isAimed = oneIn(choose, 2);
+  const side = scene.hosts.filter((host) =>
+    isAimed && host.role === 'keeper'
+      ? host.list === list && host.maxLeaseMs === maxLeaseMs
+      : oneIn(choose, 2),
+  );
   await scene.model.duringFault(() => cut(aimOf(scene, choose) as Aim, side, choose([9_000, 9_000, 40_000])));
   await scene.model.checkRecovery();
 }
 
-/** The orders that the manual gives. Only the keepers get the new list. */
+/** The orders that the manual gives. Only the keepers get the new list, and majorities of both lists never run at once. */
 async function changeList(scene: OwnerScene, choose: Choose): Promise<void> {
   const old = scene.keepers;
   const isMove = old.length === 3 && oneIn(choose, 2);
@@ -47,7 +54,7 @@ async function changeList(scene: OwnerScene, choose: Choose): Promise<void> {
   scene.settings.list = [...kept, ...added].map(({ address }) => address);
   const order = isMove
     ? [...starts, ...stops, ...restarts]
-    : [...starts.slice(0, 1), ...restarts, ...starts.slice(1), ...stops];
+    : [...starts.slice(0, 1), ...stops.slice(1), ...restarts, ...starts.slice(1), ...stops.slice(0, 1)];
   for (const step of order) {
     await step();
     await maybeSplit(scene, choose);

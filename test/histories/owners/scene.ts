@@ -45,6 +45,11 @@ export class OwnerScene extends Scene<OwnerHistory, Host> {
     return this.hosts.filter(({ claims }) => claims);
   }
 
+  /** No round trip of a healthy process takes longer. */
+  get roundTripMs(): number {
+    return this.history.isDistant ? 2 * DISTANT_MS.most : 20;
+  }
+
   newPlace(role: Role): Place {
     return { role, address: `${role}${this.#places++}` };
   }
@@ -124,7 +129,7 @@ export class OwnerScene extends Scene<OwnerHistory, Host> {
     host.state = 'closes';
     await host.started?.program.close();
     // Its last frames are still under way.
-    await this.sleep(this.history.isDistant ? 2 * DISTANT_MS.most : 20);
+    await this.sleep(this.roundTripMs);
     this.kill(host);
   }
 
@@ -153,6 +158,8 @@ export class OwnerScene extends Scene<OwnerHistory, Host> {
     const node = await this.group.start(machine, hasOption ? [] : list, {
       ...(identity ? { identity } : { id }),
       ...(hasOption && { keepers: list.map(addressOf) }),
+      // A sole keeper may be the only listening node.
+      ...(role === 'keeper' && list.length === 1 && { expect: 1 }),
       transport: withFloatingAddress(hostAttested(plain), address, this.#machinesByAddress),
       replicas: this.history.replicas,
       maxLeaseMs,
