@@ -6,7 +6,7 @@ import { joinCluster } from '../../../src/cluster/index.js';
 import { type Contact, type Disgover, Identity } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { fail, OWNER_FAULTS } from '../../support/owner-faults.js';
-import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
+import { SimulatedGroup, type StartOptions, WITH_KEEPERS } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const name = 'cart-42';
@@ -16,8 +16,10 @@ const byData = {
 const owner = new Identity(new Uint8Array(32).fill(7));
 
 function world(options: StartOptions, scenario: (nodes: SimulatedGroup) => Promise<void>, count = 24) {
-  const nodes = new SimulatedGroup(1, { replicas: 5, ...options });
+  const nodes = new SimulatedGroup(1, { replicas: 5, ...WITH_KEEPERS, ...options });
   return nodes.run(async () => {
+    // They leave `all`, so that no test chooses one as its victim.
+    for (const keeper of await nodes.startKeepers()) nodes.alsoClose(nodes.take(keeper));
     await nodes.startMany(count);
     await nodes.runtime.sleep(40_000);
     await scenario(nodes);
@@ -79,13 +81,13 @@ describe('claim', () => {
       await race(hosts);
     }));
 
-  it('leaves no registration at a loser, and no reservation at a holder', () =>
+  it('leaves no registration at a loser', () =>
     world({}, async (nodes) => {
       await race(nodes.some(8));
       await nodes.runtime.sleep(100_000);
       const total = (collection: string) =>
         nodes.all.reduce((sum, node) => sum + sizeOf(node, collection), 0);
-      expect([total('registrations'), total('reservations'), total('claims')]).to.deep.equal([1, 0, 0]);
+      expect([total('registrations'), total('claims')]).to.deep.equal([1, 0]);
     }));
 
   it('gives the owner its own contact and signal again', () =>
@@ -154,6 +156,15 @@ describe('claim', () => {
       expect(nodes.runtime.now() - startedAt).to.be.below(1_000);
     }));
 
+  it('yields to a running host that has registered the id, but not to one that has crashed', () =>
+    world({}, async (nodes) => {
+      const [old, next] = nodes.some(2) as [Disgover, Disgover];
+      await old.register({ name, data: 'old' });
+      expect((await next.claim({ name, data: 'next' })).contact.data).to.equal('old');
+      nodes.kill(old);
+      expect((await next.claim({ name, data: 'next' })).contact.data).to.equal('next');
+    }));
+
   it('ends when another host registers the id', () =>
     world({}, async (nodes) => {
       const [old, next] = nodes.some(2) as [Disgover, Disgover];
@@ -161,22 +172,6 @@ describe('claim', () => {
       await next.register({ name, data: 'next' });
       await nodes.runtime.sleep(1_000);
       expect([lost.aborted, sizeOf(old, 'registrations')]).to.deep.equal([true, 0]);
-    }));
-
-  it('keeps one of the two owners of a partition within 30 s of its end', () =>
-    world({}, async (nodes) => {
-      const names = [...nodes.byName.keys()];
-      const heal = nodes.cutOff(names.slice(0, 12), { from: names.slice(12) });
-      await nodes.runtime.sleep(120_000);
-      const claim = (host: string) => nodes.get(host).claim({ name, data: host }, { timeoutMs: 90_000 });
-      const results = await Promise.all(['node-3', 'node-20'].map(claim));
-      expect(results.map(({ isMine }) => isMine)).to.deep.equal([true, true]);
-      heal();
-      await nodes.runtime.sleep(30_000);
-      const left = results.filter(({ lost }) => !lost.aborted).map(({ contact }) => contact.data);
-      expect(left)
-        .to.have.length(1)
-        .and.deep.equal(await found(nodes));
     }));
 
   it('rejects at a node that has just been cut off', () =>
@@ -187,18 +182,6 @@ describe('claim', () => {
       expect(sizeOf(host, 'registrations')).to.equal(0);
       heal();
     }));
-
-  it('wins at a node that is alone only with `expect: 1`', async () => {
-    await world({ expect: 1 }, async (nodes) => void (await race(nodes.all)), 1);
-    await world(
-      {},
-      async (nodes) => {
-        const { message } = await expectCode(nodes.any().claim({ name }), 'ERR_CLAIM_UNDECIDED');
-        expect(message).to.include(`"${name}"`).and.include('expect: 1');
-      },
-      1,
-    );
-  });
 
   it('does not take the signed name of another key, even from a dead owner', () =>
     world(signed({ identity: owner }), async (nodes) => {
@@ -315,7 +298,7 @@ describe('claim', () => {
     world({}, async (nodes) => {
       const [closing, next] = nodes.some(2) as [Disgover, Disgover];
       const cut = closing.claim({ name }).catch(() => {});
-      while (!nodes.all.some((node) => sizeOf(node, 'reservations') > 0)) await nodes.runtime.sleep(1);
+      await nodes.runtime.sleep(20);
       await Promise.all([closing.close(), cut]);
       expect((await next.claim({ name }, { timeoutMs: 2_000 })).isMine).to.equal(true);
     }));
@@ -337,29 +320,9 @@ describe('claim', () => {
             ({ code }) => code,
           ),
         );
-        expect([...new Set(await Promise.all(outcomes))]).to.have.members([false, 'ERR_CLAIM_UNDECIDED']);
+        expect([...new Set(await Promise.all(outcomes))]).to.deep.equal([false]);
       },
       8,
-    ));
-
-  it('waits `deadAfterMs` in a cluster too, and ends at a member that returns too late', () =>
-    world(
-      { replicas: 3 },
-      async (nodes) => {
-        for (const node of nodes.all) await joinCluster(node);
-        const [old, next] = nodes.some(2) as [Disgover, Disgover];
-        const names = Array.from({ length: 20 }, (_, i) => ({ name: `cart-${i}` }));
-        const [kept, ...owned] = await Promise.all(
-          [{ name: 'kept' }, ...names].map((given) => old.claim(given)),
-        );
-        nodes.runtime.setTimer(12_000, fail(nodes, old, 'cut off'));
-        const patient = next.claim({ name: 'kept' }, { deadAfterMs: 60_000 });
-        const taken = await Promise.all(names.map((given) => next.claim(given)));
-        await nodes.runtime.sleep(35_000);
-        expect([(await patient).isMine, kept?.lost.aborted]).to.deep.equal([false, false]);
-        expect(owned.filter(({ lost }, i) => lost.aborted === taken[i]?.lost.aborted)).to.have.length(0);
-      },
-      5,
     ));
 
   it('refuses a name that `find` refuses', () =>

@@ -65,7 +65,7 @@ describe('nodes that close', () => {
       expect(nodes.network.counts.bytes - sentBytes).to.be.below(60 * many.length);
       expect(nodes.all.map((node) => sizeOf(node, 'held'))).to.deep.equal(nodes.all.map(() => 0));
       const claims = claimAll(nodes, 'node-2', names);
-      expect(await nodes.msOf(claims)).to.be.below(200);
+      expect(await nodes.msOf(claims)).to.be.below(400);
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
 
@@ -82,7 +82,7 @@ describe('nodes that close', () => {
         );
         await nodes.start('holder', ['node-0'], { transport });
         await nodes.start('young', ['node-0']);
-        await claimAt(nodes, 'young');
+        await nodes.get('young').register({ name: 'cart-0' });
         await nodes.runtime.sleep(100);
         // An unresponsive neighbour keeps the host closing for a while.
         nodes.pause('node-0');
@@ -91,7 +91,7 @@ describe('nodes that close', () => {
         await found;
         expect(confirmations).to.deep.equal([[undefined, false]]);
       },
-      { count: 1 },
+      { count: 1, hasKeepers: false },
     ));
 
   it('wait for all silent nodes together for 1.5 s', () =>
@@ -130,17 +130,18 @@ describe('nodes that close', () => {
       },
       { count: 3 },
     ));
+});
 
-  it('leave the last node with `expect: 1` a group of its own', () =>
+describe('the last node of a group with `expect: 1`', () => {
+  it('is a group of its own', () =>
     amongOwners(
       async (nodes) => {
-        await claimAt(nodes, 'node-0');
+        await nodes.get('node-0').register({ name: 'cart-0' });
         await nodes.take('node-0').close();
         await nodes.runtime.sleep(100);
         expect(await ownersSeenBy(nodes, 'node-1')).to.deep.equal([undefined]);
-        expect((await claimAt(nodes, 'node-1')).isMine).to.equal(true);
       },
-      { count: 2, expect: 1 },
+      { count: 2, expect: 1, hasKeepers: false },
     ));
 });
 

@@ -27,7 +27,7 @@ const amongMembers = (scenario: (nodes: SimulatedGroup, owner: Cluster) => Promi
       await nodes.runtime.sleep(5_000);
       await scenario(nodes, owner);
     },
-    { count: 5 },
+    { count: 5, maxLeaseMs: 15_000 },
   );
 
 describe('an owner whose membership ends', () => {

@@ -2,15 +2,7 @@
 // Which host gets a name, and how soon, when one host is restarting or greedy.
 
 import { expect } from 'chai';
-import {
-  amongOwners,
-  areMine,
-  claimAll,
-  claimAt,
-  hostRange,
-  namesOf,
-  withKey,
-} from '../../support/owners.js';
+import { amongOwners, claimAt, hostRange } from '../../support/owners.js';
 
 const WAITING = { leaseMs: 5_000, wait: true };
 
@@ -42,20 +34,4 @@ describe('a host that releases a name and waits for it again', () => {
       },
       { count: 5 },
     ));
-});
-
-describe('an owner that closes without withdrawing', () => {
-  it('gets its names back after a quick restart, although standbys watch them', () =>
-    amongOwners(async (nodes) => {
-      const names = namesOf(5);
-      await nodes.start('owner', ['node-0'], withKey(1));
-      await nodes.runtime.sleep(15_000);
-      await claimAll(nodes, 'owner', names);
-      claimAll(nodes, 'node-10', names, { wait: true }).catch(() => {});
-      await nodes.runtime.sleep(3_000);
-      await nodes.take('owner').close({ withdraw: false });
-      await nodes.runtime.sleep(1_000);
-      await nodes.start('owner', ['node-0'], withKey(1));
-      expect(areMine(await claimAll(nodes, 'owner', names))).to.deep.equal([true]);
-    }));
 });

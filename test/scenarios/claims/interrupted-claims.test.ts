@@ -3,16 +3,7 @@
 import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import {
-  amongOwners,
-  areMine,
-  behindNat,
-  claimAll,
-  claimAt,
-  namesOf,
-  ownersSeenBy,
-} from '../../support/owners.js';
-import { backlogged } from '../../support/unattested.js';
+import { amongOwners, areMine, claimAll, claimAt, namesOf, ownersSeenBy } from '../../support/owners.js';
 
 const [name] = namesOf(1) as [string];
 
@@ -23,7 +14,7 @@ describe('a claimant that is cut off during its claim', () => {
         async (nodes) => {
           const claims: ClaimResult[] = [];
           const claim = (host: string, wait: boolean) =>
-            claimAt(nodes, host, { leaseMs: 20_000, wait }).then(
+            claimAt(nodes, host, { wait }).then(
               (result) => {
                 claims.push(result);
                 return claims.filter(({ stillOwns }) => stillOwns()).length;
@@ -41,23 +32,6 @@ describe('a claimant that is cut off during its claim', () => {
 });
 
 describe('a claimant whose address the holders have yet to verify', () => {
-  for (const forMs of [1_000, 20_000])
-    it(`is found as soon as it wins, if it accepts no connection for ${forMs} ms`, () =>
-      amongOwners(
-        async (nodes) => {
-          const until = nodes.runtime.now() + forMs;
-          const transport = backlogged(behindNat(nodes, 'busy'), () => nodes.runtime.now() < until);
-          await nodes.start('busy', ['node-0'], { transport });
-          const claim = await claimAt(nodes, 'busy').catch(({ code }) => code);
-          if (forMs > 15_000)
-            return void expect(claim).to.be.oneOf(['ERR_DIAL_FAILED', 'ERR_CLAIM_UNDECIDED']);
-          expect(claim.isMine).to.equal(true);
-          expect(nodes.runtime.now()).to.be.above(until);
-          expect(await ownersSeenBy(nodes, 'node-1')).to.deep.equal(['busy']);
-        },
-        { hasNat: true },
-      ));
-
   it('wins over links that are so slow that no holder waits for its dial-back', () =>
     amongOwners(
       async (nodes) => {
@@ -113,7 +87,7 @@ describe('a claim of a name that its node has registered', () => {
     amongOwners(
       async (nodes) => {
         for (const host of ['node-1', 'node-2']) await nodes.get(host).register({ name, data: host });
-        const owner = await claimAt(nodes, 'node-2', { leaseMs: 15_000 });
+        const owner = await claimAt(nodes, 'node-2');
         await nodes.runtime.sleep(20_000);
         nodes.cutOff('node-2');
         expect([(await claimAt(nodes, 'node-1')).isMine, owner.stillOwns()]).to.deep.equal([true, false]);

@@ -78,7 +78,7 @@ describe('nodes that join', () => {
         await nodes.runtime.sleep(15_000);
         expect(sizeOf(late, 'held')).to.equal(many.length);
       },
-      { count: 2 },
+      { count: 2, hasKeepers: false },
     ));
 
   it('are found as soon as their first claim has won, however slow they are', () =>
@@ -129,6 +129,6 @@ describe('newcomers beside busy hosts', () => {
           }
           expect(areMine(await claimAll(nodes, 'node-28', names))).to.deep.equal([false]);
         },
-        { count: 6 },
+        { count: 6, maxLeaseMs: 30_000 },
       ));
 });

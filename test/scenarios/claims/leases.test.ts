@@ -1,216 +1,243 @@
-// @slow
+// When a lease lasts, and when it ends. `test/histories` combines these faults at random.
 
 import { expect } from 'chai';
-import { PausableProcess } from '../../../src/testing/process.js';
+import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import {
-  amongOwners,
-  areLost,
-  areMine,
-  claimAll,
-  claimAt,
-  hostRange,
-  namesOf,
-  ownersSeenBy,
-} from '../../support/owners.js';
-import { SimulatedGroup } from '../../support/simulated-group.js';
+import { areLost, claimAll, claimAt, namesOf, ownersSeenBy } from '../../support/owners.js';
+import { ID_OF_KEY, KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
 
-describe('an owner that is cut off', () => {
-  for (const leaseMs of [2_000, 5_000, 13_000])
-    for (const side of [['node-1'], ['node-1', 'node-5', 'node-6', 'node-7']])
-      it(`stops before its successor starts, with a lease of ${leaseMs} ms and a side of ${side.length}`, () =>
-        amongOwners(
-          async (nodes) => {
-            const first = await claimAt(nodes, 'node-1', { leaseMs });
-            await nodes.runtime.sleep(20_000);
-            expect(first.lost.aborted).to.equal(false);
-            nodes.cutOff(side);
-            const second = await claimAt(nodes, 'node-2');
-            expect([second.isMine, first.lost.reason?.code]).to.deep.equal([true, 'ERR_CLAIM_LOST']);
-          },
-          { count: 12 },
-        ));
+const LEASE_MS = 5_000;
+const LONG_LEASE_MS = 30_000;
 
-  it('gives up if it is client-only and reaches most nodes, but none of its relays', () =>
-    amongOwners(
-      async (nodes) => {
-        await nodes.start('client', ['node-0'], { listen: false });
-        const claim = await claimAt(nodes, 'client', { leaseMs: 2_000 });
-        await nodes.runtime.sleep(3_000);
-        const relays = [claim.contact.transport].flat().map((address) => `${address?.host}`);
-        expect([relays.length, claim.stillOwns()]).to.deep.equal([3, true]);
-        nodes.cutOff('client', { from: relays });
-        await nodes.runtime.sleep(2_000);
-        expect(claim.lost.reason?.code).to.equal('ERR_CLAIM_LOST');
-      },
-      { count: 12 },
-    ));
-
-  it('keeps a claim without a lease until its `ttlMs` is over', () =>
-    amongOwners(async (nodes) => {
-      const claim = await claimAt(nodes, 'node-1', { ttlMs: 60_000 });
-      nodes.cutOff('node-1');
-      await nodes.runtime.sleep(35_000);
-      expect(claim.lost.aborted).to.equal(false);
-      await nodes.runtime.sleep(25_000);
-      expect(claim.lost.aborted).to.equal(true);
-    }));
-
-  it('ends only the claims whose lease is over', () =>
-    amongOwners(async (nodes) => {
-      const short = await claimAll(nodes, 'node-1', ['short'], { leaseMs: 3_000 });
-      const long = await claimAll(nodes, 'node-1', ['long'], { leaseMs: 30_000 });
-      const heal = nodes.cutOff('node-1');
-      await nodes.runtime.sleep(4_000);
-      heal();
-      await nodes.runtime.sleep(60_000);
-      expect([areLost(short), areLost(long)]).to.deep.equal([[true], [false]]);
-      expect(await ownersSeenBy(nodes, 'node-2', ['short', 'long'])).to.deep.equal([undefined, 'node-1']);
-    }));
-
-  it('gives up if all others refuse its connections, as they do behind a firewall that rejects', () =>
-    amongOwners(
-      async (nodes) => {
-        const claim = await claimAt(nodes, 'node-0', { leaseMs: 5_000 });
-        for (const host of hostRange(1, 5)) nodes.kill(host);
-        await nodes.runtime.sleep(5_000);
-        expect(claim.lost.aborted).to.equal(true);
-      },
-      { count: 5 },
-    ));
-
-  // The rival's probes must still wait for their dials when the second outage begins, which depends on the seed.
-  for (const seed of [1, 2, 3, 4, 5, 6])
-    it(`keeps a name that it has won between two outages, although a rival takes it for dead (seed ${seed})`, () => {
-      const nodes = new SimulatedGroup(seed, { replicas: 3 }, { latencyMs: 5 });
-      return nodes.run(async () => {
-        await nodes.startMany(3);
-        await nodes.runtime.sleep(2_000);
-        await claimAll(nodes, 'node-2', ['old'], { leaseMs: 5_000 });
-        const heal = nodes.cutOff('node-2');
-        await claimAll(nodes, 'node-1', ['old'], { leaseMs: 5_000 });
-        heal();
-        const owned = await claimAt(nodes, 'node-2', { leaseMs: 5_000 });
-        nodes.runtime.setTimer(2_000, nodes.cutOff('node-2'));
-        const rival = await claimAt(nodes, 'node-1');
-        expect([owned, rival].filter(({ stillOwns }) => stillOwns())).to.have.length(1);
-      });
+/** Three keepers that count, and the hosts `a` and `b`. */
+const withHosts =
+  (story: (group: SimulatedGroup) => Promise<void>, maxLeaseMs = LEASE_MS) =>
+  () =>
+    new SimulatedGroup(
+      1,
+      { ...ID_OF_KEY, ...WITH_KEEPERS, maxLeaseMs },
+      { latencyMs: { min: 2, max: 8 } },
+    ).run(async (group) => {
+      await group.startKeepers();
+      for (const host of ['a', 'b']) await group.start(host);
+      await group.runtime.sleep(maxLeaseMs);
+      await story(group);
     });
 
-  it('gives up at once after a pause that was longer than its lease', () =>
-    amongOwners(async (nodes) => {
-      const claim = await claimAt(nodes, 'node-1', { leaseMs: 5_000 });
-      const resume = nodes.pause('node-1');
-      await nodes.runtime.sleep(6_000);
-      resume();
-      await nodes.runtime.sleep(1);
-      expect(claim.lost.aborted).to.equal(true);
-    }));
+async function restart(group: SimulatedGroup, hosts: readonly string[]): Promise<void> {
+  for (const host of hosts) group.kill(host);
+  await Promise.all(hosts.map((host) => group.start(host)));
+}
 
-  it('gives up after a long pause in which its only peer has closed', () =>
-    amongOwners(
-      async (nodes) => {
-        const claim = await claimAt(nodes, 'node-1', { leaseMs: 5_000 });
-        await nodes.runtime.sleep(3_000);
-        const resume = nodes.pause('node-1');
-        await nodes.take('node-0').close();
-        await nodes.runtime.sleep(6_000);
-        resume();
-        await nodes.runtime.sleep(1);
-        expect(claim.stillOwns()).to.equal(false);
-      },
-      { count: 2 },
-    ));
+/** `b` waits for the name. The owner must have heard of its loss by the time that `b` has won. */
+async function expectHandover(group: SimulatedGroup, owner: ClaimResult): Promise<void> {
+  const successor = await claimAt(group, 'b', { wait: true });
+  expect([owner.lost.aborted, successor.stillOwns()]).to.deep.equal([true, true]);
+}
+
+describe('an owner stops before its successor starts', () => {
+  for (const leaseMs of [2_000, 13_000])
+    for (const side of [['a'], ['a', 'keeper-0']])
+      it(
+        `if ${side.join(' and ')} is cut off, with a lease of ${leaseMs} ms`,
+        withHosts(async (group) => {
+          const owner = await claimAt(group, 'a', { leaseMs });
+          await group.runtime.sleep(20_000);
+          expect(owner.stillOwns()).to.equal(true);
+          group.cutOff(side);
+          expect(await group.msOf(expectHandover(group, owner))).to.be.below(1.25 * leaseMs + 2_000);
+        }, LONG_LEASE_MS),
+      );
+
+  for (const maxLeaseMs of [LEASE_MS, LONG_LEASE_MS])
+    it(
+      `if it is cut off, and all keepers restart, with a lease of ${maxLeaseMs} ms`,
+      withHosts(async (group) => {
+        const owner = await claimAt(group, 'a');
+        group.cutOff('a');
+        await restart(group, KEEPER_HOSTS);
+        await expectHandover(group, owner);
+      }, maxLeaseMs),
+    );
+
+  it(
+    'if its machine sleeps for most of the lease, and wakes without a network',
+    withHosts(async (group) => {
+      const owner = await claimAt(group, 'a');
+      group.cutOff('a');
+      const handover = expectHandover(group, owner);
+      await group.runtime.sleep(4_000).then(group.processOf('a').suspend());
+      await handover;
+    }),
+  );
+
+  it(
+    'if it is paused, although its timers have not fired yet',
+    withHosts(async (group) => {
+      const owner = await claimAt(group, 'a');
+      const resume = group.pause('a');
+      await claimAt(group, 'b');
+      expect(owner.stillOwns()).to.equal(false);
+      resume();
+      await group.runtime.sleep(1);
+      expect(owner.lost.reason.message).to.include('paused');
+    }),
+  );
 });
 
 describe('a lease', () => {
-  it('lasts while a minority is silent, and while most nodes close or are killed', () =>
-    amongOwners(async (nodes) => {
-      const claim = await claimAt(nodes, 'node-1', { leaseMs: 3_000 });
-      const heal = nodes.cutOff(hostRange(18, 24));
-      await nodes.runtime.sleep(20_000);
-      heal();
-      await Promise.all(hostRange(8, 24).map((host) => nodes.take(host).close()));
-      await nodes.runtime.sleep(20_000);
-      for (const host of hostRange(3, 8)) nodes.kill(host);
-      await nodes.runtime.sleep(20_000);
+  it(
+    'is maxLeaseMs by default',
+    withHosts(async (group) => {
+      const claim = await claimAt(group, 'a');
+      group.cutOff('a');
+      await group.runtime.sleep(0.8 * LEASE_MS);
       expect(claim.lost.aborted).to.equal(false);
-    }));
+      await group.runtime.sleep(0.1 * LEASE_MS);
+      expect(claim.lost.reason.code).to.equal('ERR_CLAIM_LOST');
+    }),
+  );
 
-  it('lasts when all other nodes have said goodbye', () =>
-    amongOwners(
-      async (nodes) => {
-        const claim = await claimAt(nodes, 'node-0', { leaseMs: 3_000 });
-        await Promise.all(hostRange(1, 5).map((host) => nodes.take(host).close()));
-        await nodes.runtime.sleep(20_000);
-        expect(claim.lost.aborted).to.equal(false);
-      },
-      { count: 5 },
-    ));
+  it(
+    'is from 2 s to maxLeaseMs, whatever the lifetime of the contact',
+    withHosts(async (group) => {
+      await expectCode(claimAt(group, 'a', { leaseMs: 1_999 }), 'ERR_BAD_DURATION');
+      const error = await expectCode(claimAt(group, 'a', { leaseMs: LEASE_MS + 1 }), 'ERR_BAD_OPTION');
+      expect(error.message).to.include('raise maxLeaseMs');
+      expect((await claimAt(group, 'a', { ttlMs: 10_000 })).isMine).to.equal(true);
+    }),
+  );
 
-  it('costs the same few requests for one claim and for many', async () => {
-    for (const count of [1, 500])
-      await amongOwners(async (nodes) => {
-        await claimAll(nodes, 'node-1', namesOf(count), { leaseMs: 5_000 });
-        await nodes.runtime.sleep(10_000);
-        const { frames } = nodes.network.trafficOf('node-1');
-        await nodes.runtime.sleep(20_000);
-        expect((nodes.network.trafficOf('node-1').frames - frames) / 20).to.be.at.most(15);
-      });
+  for (const silent of [false, true])
+    it(
+      `outlasts the loss of a keeper${silent ? ' that vanishes' : ''}, but not of two`,
+      withHosts(async (group) => {
+        const claim = await claimAt(group, 'a');
+        group.kill('keeper-0', { silent });
+        await group.runtime.sleep(3 * LEASE_MS);
+        expect([claim.stillOwns(), (await claimAt(group, 'b')).isMine]).to.deep.equal([true, false]);
+        group.kill('keeper-1', { silent });
+        await group.runtime.sleep(LEASE_MS);
+        expect(claim.lost.reason.message).to.include('too few keepers');
+      }),
+    );
+
+  it(
+    'is renewed by young keepers, with more names than fit into one request',
+    withHosts(async (group) => {
+      const claims = await claimAll(group, 'a', namesOf(300));
+      await restart(group, KEEPER_HOSTS);
+      await group.runtime.sleep(2 * LEASE_MS);
+      expect(areLost(claims)).to.deep.equal([false]);
+    }),
+  );
+
+  it(
+    'ends only for the claims whose time is over',
+    withHosts(async (group) => {
+      const short = await claimAll(group, 'a', ['short'], { leaseMs: 3_000 });
+      const long = await claimAll(group, 'a', ['long']);
+      await group.runtime.sleep(4_000).then(group.cutOff('a'));
+      await group.runtime.sleep(60_000);
+      expect([areLost(short), areLost(long)]).to.deep.equal([[true], [false]]);
+      expect(await ownersSeenBy(group, 'b', ['short', 'long'])).to.deep.equal([undefined, 'a']);
+    }, LONG_LEASE_MS),
+  );
+
+  it(
+    'is renewed for each name that has a majority, although no majority has all names',
+    withHosts(async (group) => {
+      // Each of two keepers misses the release of one name, and goes on pledging it to its former owner.
+      for (const [name, keeper] of Object.entries({ x: 'keeper-1', y: 'keeper-2' })) {
+        const former = await group.start(`owner-of-${name}`, [], { listen: false });
+        const claim = await former.claim({ name });
+        group.cutOff(former, { from: [keeper] });
+        await claim.release();
+      }
+      const claims = await claimAll(group, 'a', ['x', 'y'], { leaseMs: LEASE_MS });
+      await group.runtime.sleep(LEASE_MS);
+      expect(claims.map(({ stillOwns }) => stillOwns())).to.deep.equal([true, true]);
+      group.kill('keeper-1');
+      await group.runtime.sleep(LEASE_MS);
+      expect(claims.map(({ stillOwns }) => stillOwns())).to.deep.equal([true, false]);
+    }, LONG_LEASE_MS),
+  );
+
+  for (const how of ['releases the name', 'closes'])
+    it(
+      `ends at once when the owner ${how}`,
+      withHosts(async (group) => {
+        const first = await claimAt(group, 'a');
+        await (how === 'closes' ? group.take('a').close() : first.release());
+        const second = await claimAt(group, 'b', { timeoutMs: 500 });
+        expect([first.stillOwns(), second.stillOwns()]).to.deep.equal([false, true]);
+      }),
+    );
+
+  it(
+    'ends soon after the network is back, if its release has reached no keeper',
+    withHosts(async (group) => {
+      const claim = await claimAt(group, 'a');
+      const heal = group.cutOff('a');
+      group.breakLinks('a');
+      const released = claim.release();
+      await group.runtime.sleep(3_000).then(heal);
+      await released;
+      await group.runtime.sleep(6_000);
+      expect(await group.msOf(claimAt(group, 'b'))).to.be.below(1_000);
+    }, LONG_LEASE_MS),
+  );
+
+  it('costs the same few frames for one claim and for many', async () => {
+    const framesFor = async (count: number) => {
+      let frames = 0;
+      await withHosts(async (group) => {
+        await claimAll(group, 'a', namesOf(count));
+        await group.runtime.sleep(60_000);
+        frames -= group.network.counts.frames;
+        await group.runtime.sleep(30_000);
+        frames += group.network.counts.frames;
+      })();
+      return frames;
+    };
+    expect(await framesFor(200)).to.be.below(1.2 * (await framesFor(1)));
   });
-
-  it('reaches the holders that join later', () =>
-    amongOwners(
-      async (nodes) => {
-        await claimAt(nodes, 'node-1', { leaseMs: 20_000 });
-        await Promise.all(hostRange(3, 20).map((host) => nodes.start(host, ['node-0'])));
-        await Promise.all(['node-0', 'node-2'].map((host) => nodes.take(host).close()));
-        nodes.kill('node-1');
-        expect(await nodes.msOf(claimAt(nodes, 'node-10'))).to.be.within(20_000, 22_000);
-      },
-      { count: 3 },
-    ));
-
-  it('counts at holders that have joined during a long pause of the owner', () =>
-    amongOwners(
-      async (nodes) => {
-        const owned = await claimAll(nodes, 'node-1', namesOf(20), { leaseMs: 120_000 });
-        nodes.runtime.setTimer(55_000, nodes.pause('node-1'));
-        await Promise.all(hostRange(7, 20).map((host) => nodes.start(host, ['node-0'])));
-        await nodes.runtime.sleep(37_000);
-        expect([areMine(await claimAll(nodes, 'node-8', namesOf(20))), areLost(owned)]).to.deep.equal([
-          [false],
-          [false],
-        ]);
-      },
-      { count: 7 },
-    ));
-
-  it('is at least 2 s, and at most a third of `ttlMs`', () =>
-    amongOwners(
-      async (nodes) => {
-        for (const options of [{ leaseMs: 1_999 }, { leaseMs: 20_001, ttlMs: 60_000 }])
-          await expectCode(claimAt(nodes, 'node-1', options), 'ERR_BAD_DURATION');
-      },
-      { count: 2 },
-    ));
 });
 
-describe('a lease that has expired during a pause', () => {
-  it('is not renewed by responses that the owner reads before its timer fires', () =>
-    amongOwners(
-      async (nodes) => {
-        // This process holds back only its timers.
-        const process = new PausableProcess(nodes.runtime);
-        const owner = await nodes.start('owner', ['node-0'], { runtime: process });
-        const { stillOwns } = await claimAt(nodes, 'owner', { leaseMs: 5_000 });
-        const resume = process.pause();
-        await nodes.runtime.sleep(12_000);
-        await owner.find({ name: 'other' }, { fresh: true });
-        const isOwner = stillOwns();
-        resume();
-        expect(isOwner).to.equal(false);
-      },
-      { count: 2 },
-    ));
+describe('young keepers', () => {
+  it("delay a cold group's first claim by maxLeaseMs, even beyond the usual timeout", () =>
+    new SimulatedGroup(1, { ...WITH_KEEPERS, maxLeaseMs: LONG_LEASE_MS }).run(async (group) => {
+      await Promise.all(KEEPER_HOSTS.map((host) => group.start(host)));
+      const claim = claimAt(group, 'keeper-0', { leaseMs: LEASE_MS });
+      expect(await group.msOf(claim)).to.be.closeTo(LONG_LEASE_MS, 1_000);
+      expect((await claim).stillOwns()).to.equal(true);
+    }));
+
+  it(
+    'delay no claim while most keepers count',
+    withHosts(async (group) => {
+      await restart(group, ['keeper-2']);
+      expect(await group.msOf(claimAt(group, 'keeper-2'))).to.be.below(200);
+    }),
+  );
+});
+
+describe('a full keeper @slow', () => {
+  it(
+    'refuses further leases of one peer, keeps those that it has, and says so',
+    withHosts(async (group) => {
+      const claimWith = (i: number) =>
+        group.get('a').claim({ name: `job-${i}` }, { leaseMs: 20_000 + i, timeoutMs: 5_000 });
+      const claims: ClaimResult[] = [];
+      for (let i = 0; i < 500; i++) claims.push(await claimWith(i));
+      expect((await expectCode(claimWith(500), 'ERR_CLAIM_UNDECIDED')).message).to.include('no room');
+      expect([areLost(claims), (await claimAt(group, 'b')).isMine]).to.deep.equal([[false], true]);
+      expect(
+        group
+          .get('keeper-0')
+          .snapshot()
+          .warnings.map(({ condition }) => condition),
+      ).to.include('pledgesFull');
+    }, LONG_LEASE_MS),
+  );
 });

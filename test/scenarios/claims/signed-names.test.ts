@@ -4,14 +4,17 @@ import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { Identity } from '../../../src/index.js';
 import { namesOf } from '../../support/owners.js';
-import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
+import { addressOf, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'cart-1';
 const keyOfNames = new Identity(new Uint8Array(32).fill(7));
 
 /** Twelve nodes that sign with one key. The clock of `node-1` is 2 s ahead. */
 function inSignedGroup(scenario: (nodes: SimulatedGroup) => Promise<void>): Promise<void> {
-  const nodes = new SimulatedGroup(1, { replicas: 3 });
+  const nodes = new SimulatedGroup(1, {
+    replicas: 3,
+    keepers: ['node-9', 'node-10', 'node-11'].map(addressOf),
+  });
   nodes.clockOffsets.set('node-1', 2_000);
   return nodes.run(async () => {
     for (let i = 0; i < 12; i++) {

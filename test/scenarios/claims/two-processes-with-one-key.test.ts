@@ -51,7 +51,7 @@ describe('two processes with one key', () => {
           await nodes.runtime.sleep(200);
           expect(nodes.get('node-0').routing.contacts()).to.deep.equal([contact]);
         },
-        { count: 1 },
+        { count: 1, hasKeepers: false },
       ));
 
   for (const [first, second] of [
@@ -65,12 +65,12 @@ describe('two processes with one key', () => {
           await nodes.runtime.sleep(35_000);
           await start(nodes, second);
           await nodes.runtime.sleep(1_000);
-          await claimAll(nodes, 'node-0', names);
+          await Promise.all(names.map((name) => nodes.get('node-0').register({ name })));
           await nodes.take(first).close();
           await nodes.runtime.sleep(500);
           expect(sizeOf(nodes.get(second), 'held')).to.equal(names.length);
         },
-        { count: 1 },
+        { count: 1, hasKeepers: false },
       ));
 
   it('stay one group if all nodes get such a successor at once, and then close', () =>
@@ -86,13 +86,13 @@ describe('two processes with one key', () => {
         await nodes.take('node-0').close();
         await startAll('green', (place) => `blue-${(place % 5) + 1}`);
         await nodes.runtime.sleep(1_000);
-        await claimAll(nodes, 'green-1', names, { leaseMs: 5_000 });
+        await Promise.all(names.map((name) => nodes.get('green-1').register({ name, data: 'green-1' })));
         await Promise.all(places.map((place) => nodes.take(`blue-${place}`).close()));
         await nodes.runtime.sleep(1_000);
         expect(nodes.all.map(({ routing }) => routing.size)).to.deep.equal([4, 4, 4, 4, 4]);
-        expect(areMine(await claimAll(nodes, 'green-2', names))).to.deep.equal([false]);
+        expect(await ownersSeenBy(nodes, 'green-2', names)).to.deep.equal(['green-1']);
       },
-      { count: 1 },
+      { count: 1, hasKeepers: false },
     ));
 
   it('each get the notices of their own watches', () =>
@@ -122,31 +122,16 @@ describe('two processes with one key', () => {
       expect(ofOld.map(({ isMine }) => !isMine)).to.deep.equal(ofNew.map(({ isMine }) => isMine));
     }));
 
-  it('do not wait for each other if the second has the address of the first', () =>
+  it('wait for the lease of the first even if the second has its address', () =>
     amongOwners(async (nodes) => {
       await start(nodes, 'host');
       await claimAll(nodes, 'host', names);
       nodes.kill('host');
       await start(nodes, 'host');
       const claims = claimAll(nodes, 'host', names);
-      expect(await nodes.msOf(claims)).to.be.below(1_000);
+      expect(await nodes.msOf(claims)).to.be.within(4_500, 7_000);
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
-
-  for (const hasNat of [false, true])
-    it(`need not even share the key, if the second has the address of the first${hasNat ? ' behind NAT' : ''}`, () =>
-      amongOwners(
-        async (nodes) => {
-          await start(nodes, 'host');
-          await claimAll(nodes, 'host', names);
-          nodes.kill('host');
-          await nodes.start('host', ['node-0']);
-          const claims = claimAll(nodes, 'host', names);
-          expect(await nodes.msOf(claims)).to.be.below(2_000);
-          expect(areMine(await claims)).to.deep.equal([true]);
-        },
-        { hasNat },
-      ));
 
   it('are two hosts if only one of them listens', () =>
     amongOwners(async (nodes) => {
@@ -168,17 +153,6 @@ describe('two processes with one key', () => {
       expect(await ownersSeenBy(nodes, 'old', names)).to.deep.equal(['new']);
       for (const name of names) await nodes.get('new').unregister({ name });
       expect(await ownersSeenBy(nodes, 'node-1', names)).to.deep.equal(['old']);
-    }));
-
-  it("do not use up a claim's deadline if the second starts just before the first counts as dead", () =>
-    amongOwners(async (nodes) => {
-      await start(nodes, 'host');
-      await claimAll(nodes, 'host', names);
-      nodes.kill('host');
-      const claims = claimAll(nodes, 'node-1', names);
-      await nodes.runtime.sleep(4_900);
-      await start(nodes, 'host');
-      expect(areMine(await claims)).to.deep.equal([true]);
     }));
 
   it('do not block the ids of the first by crashing again and again at its address', () =>

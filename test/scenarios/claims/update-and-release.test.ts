@@ -33,9 +33,9 @@ describe('the result of a claim', () => {
 
   it('keeps `leaseMs` through an update', () =>
     amongOwners(async (nodes) => {
-      await (await claimAt(nodes, 'node-1', { leaseMs: 12_000 })).update('updated');
+      await (await claimAt(nodes, 'node-1', { leaseMs: 2_000 })).update('updated');
       nodes.kill('node-1');
-      expect(await nodes.msOf(claimAt(nodes, 'node-2'))).to.be.at.least(12_000);
+      expect(await nodes.msOf(claimAt(nodes, 'node-2'))).to.be.within(1_500, 3_000);
     }));
 
   it('keeps the claim after an update that is refused', () =>

@@ -59,7 +59,7 @@ describe('a claim that waits', () => {
       await release();
       await nodes.runtime.sleep(5_000);
       expect(await ownersSeenBy(nodes, 'node-4')).to.deep.equal([undefined]);
-      for (const host of ['node-2', 'node-3']) expect(sizeOf(nodes.get(host), 'watches')).to.equal(0);
+      for (const host of ['node-2', 'node-3']) expect(sizeOf(nodes.get(host), 'claims')).to.equal(0);
     }));
 
   it('keeps the name when its deadline passes after it has won', () =>
@@ -81,6 +81,6 @@ describe('a claim that waits', () => {
       const claim = claimAt(nodes, 'node-2', { wait: true });
       await nodes.runtime.sleep(5_000);
       await nodes.get('node-2').register({ name: 'cart-0', data: 'moved' });
-      expect((await claim).contact.data).to.equal('moved');
+      expect((await claim).isMine).to.equal(true);
     }));
 });

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
-import { SimulatedGroup } from '../../../support/simulated-group.js';
+import { addressOf, SimulatedGroup } from '../../../support/simulated-group.js';
 
 const LEASE_MS = 2_000;
 const HOSTS = ['node-0', 'node-1', 'node-2'];
 
 describe('a book, while a dial from before a reboot still hangs @slow', () => {
   for (const listen of [true, false])
-    it(`reaches the node before it is ready, from ${listen ? 'a listening' : 'a client-only'} owner`, () =>
-      new SimulatedGroup(1, { quorum: listen ? 3 : 2, maxLeaseMs: LEASE_MS }).run(async (group) => {
-        await group.startMany(HOSTS.length);
+    it(`reaches the keeper before it is ready, from ${listen ? 'a listening' : 'a client-only'} owner`, () =>
+      new SimulatedGroup(1, { keepers: HOSTS.map(addressOf), maxLeaseMs: LEASE_MS }).run(async (group) => {
+        await group.startKeepers(HOSTS);
         const owner = await group.start('owner', HOSTS, { listen });
         await group.runtime.sleep(30_000);
         const claim = await owner.claim({ name: 'job' });
