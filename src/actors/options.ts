@@ -26,7 +26,7 @@ export type Settings = ReturnType<typeof settingsOf>;
 export function settingsOf<Actor>(
   options: ActorsOptions<Actor>,
   key: string,
-  { maxLeaseMs, isSelf }: { readonly maxLeaseMs: number; readonly isSelf: boolean },
+  { maxLeaseMs, isLimit }: { readonly maxLeaseMs: number; readonly isLimit: boolean },
 ) {
   checkOptionNames('actors', options, NAMES);
   const { prefix, url, activate, deactivate, data = {}, tls = {}, trustProxy = true } = options;
@@ -47,7 +47,7 @@ export function settingsOf<Actor>(
   if (idleMs !== Number.POSITIVE_INFINITY) checkDuration('idleMs', idleMs);
   checkType('announce', announce, 'boolean');
   checkLease(leaseMs);
-  if (!isSelf && leaseMs > maxLeaseMs)
+  if (isLimit && leaseMs > maxLeaseMs)
     throw badValue('actors: leaseMs', `at most the node's maxLeaseMs of ${maxLeaseMs}`, leaseMs);
   checkDuration('timeoutMs', timeoutMs);
   checkDuration('graceMs', graceMs, 0);

@@ -33,8 +33,8 @@ export interface ActorsOptions<Actor, Data extends object = object> {
   /** An actor stops after this time without a running call or an open socket. Default 60000. `Infinity`: never. */
   readonly idleMs?: number | undefined;
   /**
-   * How long a host may be unresponsive before it stops its actors and others start them. The node's `maxLeaseMs` is both
-   * the default and the limit. With `keepers: 'self'` there is no limit.
+   * How long a host may be unresponsive before it stops its actors and others start them. Default: the node's
+   * `maxLeaseMs`. That of the keepers is the limit, and so is the node's own if it has their list.
    */
   readonly leaseMs?: number | undefined;
   /**

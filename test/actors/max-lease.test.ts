@@ -41,9 +41,11 @@ describe('actors on a node with maxLeaseMs', () => {
     }),
   );
 
-  it('take a longer lease if the node is its own keeper', () =>
+  it('take a longer lease if the node is its own keeper, or has such a keeper as its seed', () =>
     new SimulatedGroup().run(async (nodes) => {
       await nodes.start('one', [], { keepers: 'self' });
-      expect(await ownerAt(hostAt(nodes, 'one', [], { leaseMs: MAX_LEASE_MS }))).to.equal('one');
+      await nodes.start('two', ['one']);
+      for (const host of ['one', 'two'])
+        expect(await ownerAt(hostAt(nodes, host, [], { leaseMs: MAX_LEASE_MS }), host)).to.equal(host);
     }));
 });

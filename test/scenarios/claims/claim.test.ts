@@ -138,11 +138,11 @@ describe('claim', () => {
     }));
 
   for (const fault of ['paused', 'cut off'] as const)
-    it(`loses to an owner that is ${fault} for 4 s`, () =>
+    it(`loses to an owner that is ${fault} for 3 s`, () =>
       world({}, async (nodes) => {
         const [old, next] = nodes.some(2) as [Disgover, Disgover];
         await old.claim({ name, data: 'old' });
-        nodes.runtime.setTimer(4_000, fail(nodes, old, fault));
+        nodes.runtime.setTimer(3_000, fail(nodes, old, fault));
         expect((await next.claim({ name, data: 'next' })).contact.data).to.equal('old');
       }));
 
@@ -357,14 +357,18 @@ describe('claim', () => {
       }
     }));
 
-  it('lets thousands of calls share requests @slow', () =>
-    world({}, async (nodes) => {
-      const host = nodes.any();
-      const { frames } = nodes.network.counts;
-      const results = await Promise.all(
-        Array.from({ length: 3_000 }, (_, i) => host.claim({ name: `cart-${i}` })),
-      );
-      expect(results.every(({ isMine }) => isMine)).to.equal(true);
-      expect(nodes.network.counts.frames - frames).to.be.below(3_000);
-    }));
+  it('lets thousands of calls share requests in a small group @slow', () =>
+    world(
+      { replicas: 20 },
+      async (nodes) => {
+        const host = nodes.any();
+        const { frames } = nodes.network.counts;
+        const results = await Promise.all(
+          Array.from({ length: 3_000 }, (_, i) => host.claim({ name: `cart-${i}` })),
+        );
+        expect(results.every(({ isMine }) => isMine)).to.equal(true);
+        expect(nodes.network.counts.frames - frames).to.be.below(3_000);
+      },
+      3,
+    ));
 });

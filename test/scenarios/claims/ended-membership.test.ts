@@ -46,23 +46,23 @@ describe('an owner whose membership ends', () => {
   );
 
   it(
-    'has its whole lease if it is cut off, and a process with its key takes its place',
+    'keeps its name if it reaches only the keepers, and a process with its key takes its place',
     amongMembers(async (nodes) => {
       const owned = await claimAt(nodes, 'owner', { leaseMs: 15_000 });
       nodes.cutOff('owner', { from: [...hostRange(0, 5), 'successor'] });
       await joinCluster(await start(nodes, 'successor'));
       await nodes.runtime.sleep(3_000);
-      expect([(await claimAt(nodes, 'node-1')).isMine, owned.stillOwns()]).to.deep.equal([true, false]);
+      expect([(await claimAt(nodes, 'node-1')).isMine, owned.stillOwns()]).to.deep.equal([false, true]);
     }),
   );
 
   it(
-    'gives up if all members refuse its connections, although its cluster declares them dead',
+    'keeps its name if all other members crash',
     amongMembers(async (nodes) => {
       const owned = await claimAt(nodes, 'owner', { leaseMs: 15_000 });
       for (const member of hostRange(0, 5)) nodes.kill(member);
       await nodes.runtime.sleep(15_000);
-      expect(owned.stillOwns()).to.equal(false);
+      expect(owned.stillOwns()).to.equal(true);
     }),
   );
 

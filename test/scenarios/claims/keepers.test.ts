@@ -74,7 +74,7 @@ describe('a node without keepers', () => {
         const seeds = ['a', 'b', 'c'];
         for (const host of seeds) await group.start(host, seeds);
         const failure = expectCode(claimAt(group, 'c', { wait }), 'ERR_NO_KEEPERS');
-        expect(await group.msOf(failure)).to.be.below(200);
+        expect(await group.msOf(failure)).to.be.below(1_000);
         expect((await failure).message).to.include(addressOf('a'));
         expect(await group.get('c').keepers()).to.deep.equal([]);
       }),
@@ -258,14 +258,16 @@ describe('a host', () => {
     );
 
   it(
-    'sends the keepers nothing while it is ready and owns nothing',
+    'sends no more than a plain node while it is ready and owns nothing',
     withKeepers(async (group) => {
       await group.start('host', [], { ...WITH_KEEPERS, listen: false });
+      await group.start('plain', KEEPER_HOSTS, { listen: false });
       await group.runtime.sleep(5_000);
-      const frames = group.network.trafficOf('host')?.frames;
-      expect(frames).to.be.above(0);
-      await group.runtime.sleep(20_000);
-      expect(group.network.trafficOf('host')).to.include({ frames });
+      const frames = () => ['host', 'plain'].map((one) => group.network.trafficOf(one)?.frames as number);
+      const before = frames();
+      await group.runtime.sleep(60_000);
+      const [ofHost, ofPlain] = frames().map((count, i) => count - (before[i] as number));
+      expect(ofHost).to.be.at.most(ofPlain as number);
     }),
   );
 

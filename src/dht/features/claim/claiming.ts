@@ -7,16 +7,18 @@
 
 import { hostOfEndpoint, isLoopback } from '../../../base/address/host.js';
 import type { DisgoverError, Refusal } from '../../../base/errors.js';
-import { contactIdOfBytes } from '../../../base/id/contact-id.js';
+import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
+import { keyOfId } from '../../../base/id/key.js';
 import { type KeeperStatus, noKeepersError, STILL_LOOKING } from '../../../base/keepers.js';
 import { addressesOf, addressKey } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Ping, Pong } from '../../../base/wire/messages.js';
 import type { DialPolicy, DialTarget } from '../../../net/session/dial-policy.js';
 import type { Session } from '../../../net/session/session.js';
-import { askPledgedHost, pongOf } from './ask-owner.js';
+import { askOwnerAt, askPledgedHost, pongOf } from './ask-owner.js';
 import { Claims, type ClaimsDeps } from './claims.js';
 import { Keeper, type KeeperDeps } from './keeper/keeper.js';
+import { mayDecideOwners } from './keeper/rivals.js';
 import { Ownerships } from './owner/ownerships.js';
 import { Books } from './pledges/books.js';
 import { seatNameOf, seatNameOfSelf } from './seats/seat-names.js';
@@ -30,6 +32,8 @@ export type ClaimingDeps = ClaimsDeps &
 
 /** A node with more seeds finds the keepers among these, or needs the option. */
 const MAX_GUESSES = 16;
+/** The longest wait of `node.keepers()`, so that a dead keeper does not hold up a page or a scrape. */
+const ASK_MS = 2_000;
 
 export class Claiming {
   readonly seats: Seats;
@@ -99,10 +103,29 @@ export class Claiming {
   }
 
   async askKeepers(): Promise<readonly KeeperStatus[]> {
-    await this.#survey.askAll();
+    const { alarms, elapsed } = this.#deps;
+    const askedAt = elapsed.now();
+    await Promise.race([this.#survey.askAll(), alarms.sleep(ASK_MS)]);
     // Seeds that are no keepers are nothing to report.
     if (this.#deps.options.keepers === undefined && this.seats.areAllStrangers) return [];
-    return this.seats.current.map((seat) => statusOf(seat, this.#deps.elapsed.now()));
+    return this.seats.current.map((seat) => statusOf(seat, elapsed.now(), askedAt));
+  }
+
+  /** The contact of the name's owner, if a keeper reaches one. @throws DisgoverError `ERR_NO_KEEPERS`. */
+  async ownerOf(id: ContactId): Promise<EncodedContact | undefined> {
+    await this.#survey.refresh();
+    const error = errorOfSetup(this.seats, 0);
+    if (error !== undefined) throw error;
+    const keepers = this.seats.current.filter(({ finding }) => finding === 'keeper');
+    const own = keepers.findIndex(({ isOwn }) => isOwn);
+    // The name chooses the first keeper, which spreads the load.
+    const first = own >= 0 ? own : (keyOfId(id)[0] as number) % keepers.length;
+    for (const seat of [...keepers.slice(first), ...keepers.slice(0, first)]) {
+      const answer = await askOwnerAt(seat, id, this, this.#deps.client);
+      if (answer !== undefined) return typeof answer === 'object' ? answer : undefined;
+      this.seats.onNoKeeper(seat, 'silent');
+    }
+    return undefined;
   }
 
   /** Answers a PING with `book`, `asksSeating` or `asksOwner`. */
@@ -134,17 +157,20 @@ export class Claiming {
   /** Called when a session opens, and when its peer announces a claimed contact. */
   onPeer(session: Session, hasClaims = false): void {
     if (!this.keeper?.isSelf) this.keeper?.rivals.onPeer(session, hasClaims);
-    else if (session.isKeeper && !session.isGuest) this.#giveUpSelf(session.peer as EncodedContact);
+    else if (mayDecideOwners(session, hasClaims)) this.#giveUpSelf(session);
   }
 
-  /** The node has believed itself to be the whole group. The other keeper may have given its names to others. */
-  #giveUpSelf({ id }: EncodedContact): void {
-    const warning = noKeepersError(`this node was its own keeper, and has met another keeper (${id})`);
+  /** The node has believed itself to be the whole group. Its peer may have given its names to others. */
+  #giveUpSelf({ peer, isKeeper }: Session): void {
+    const other = isKeeper ? 'another keeper' : 'a node of disgover 0.9.0, as the changelog explains';
+    const warning = noKeepersError(`this node was its own keeper, and has met ${other} (${peer?.id})`);
+    const hasClaimed = this.claims.size > 0 || this.ownerships.size > 0;
     this.keeper = undefined;
     this.claims.refuseAll(warning);
     this.ownerships.endAll('noPledges');
     for (const seat of this.seats.current) this.seats.onNoKeeper(seat, 'stranger');
-    this.#deps.reports.raise({ name: 'keeperConflict', warning, isLoud: true, lasts: () => true });
+    if (hasClaimed)
+      this.#deps.reports.raise({ name: 'keeperConflict', warning, isLoud: true, lasts: () => true });
   }
 
   /** Called once a minute. */

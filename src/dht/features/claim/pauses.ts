@@ -74,12 +74,13 @@ export class Pauses {
     const { elapsed, roundTrip } = this.#deps;
     const random = this.#random;
     const spreadMs = areKeepersYoung ? COLD_SPREAD_MS : roundTrip.fewMs(SPREAD_ROUND_TRIPS);
-    const untilFreeMs = Math.max(freeAt - elapsed.now(), 0) + spreadMs * random;
-    const retryMs =
-      collisions === undefined
-        ? this.untilPoll()
-        : Math.min(roundTrip.fewMs(2 ** collisions), ROUND_MS) * random;
-    return Math.min(retryMs, untilFreeMs);
+    const freeInMs = Math.max(freeAt - elapsed.now(), 0);
+    const untilFreeMs = freeInMs + spreadMs * random;
+    if (collisions !== undefined)
+      return Math.min(Math.min(roundTrip.fewMs(2 ** collisions), ROUND_MS) * random, untilFreeMs);
+    // A poll just after the end of the pledges would win all names for one node.
+    const pollMs = this.untilPoll();
+    return pollMs < freeInMs ? pollMs : untilFreeMs;
   }
 
   /** For a claim that has got its pledges: how long it should still leave the name to others. */

@@ -126,7 +126,8 @@ export class Keeper {
       key: conflict.givesWay ? 'gives way' : 'goes on',
       warning: new DisgoverError('KEEPER_CONFLICT', why),
       lasts: () => this.isAlert,
-      isLoud: conflict.givesWay,
+      // An ordinary change of the list passes through a conflict that stops no deploy.
+      isLoud: conflict.stopsDeploy,
     });
   }
 }

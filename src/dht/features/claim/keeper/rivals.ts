@@ -40,6 +40,12 @@ interface OwnKeeper {
 /** A keeper counts as responding for this long after its last response. */
 const HEARD_MS = 2 * LOOK_MS;
 
+/** Whether the peer is a keeper, or a node of 0.9.0 that listens or claims. */
+export function mayDecideOwners(session: Session, hasClaims: boolean): boolean {
+  if (session.isGuest) return false;
+  return session.knowsKeepers ? session.isKeeper : hasClaims || Boolean(session.peer?.addresses.length);
+}
+
 export class Rivals {
   readonly #deps: RivalsDeps;
   readonly #keeper: OwnKeeper;
@@ -59,8 +65,7 @@ export class Rivals {
   /** `hasClaims`: the peer has announced a claimed contact. */
   onPeer(session: Session, hasClaims = false): void {
     const peer = session.peer as EncodedContact;
-    const mayDecide = session.knowsKeepers ? session.isKeeper : hasClaims || peer.addresses.length > 0;
-    if (!mayDecide || session.isGuest || this.#peers.get(peer.id) === session) return;
+    if (!mayDecideOwners(session, hasClaims) || this.#peers.get(peer.id) === session) return;
     this.#peers.set(peer.id, session);
     if (session.isKeeper || this.#keeper.isYoung) void this.#ask(session);
   }

@@ -1,5 +1,6 @@
 // The name of a seat is the JSON of its addresses, so a host can dial each seat of a list that a keeper has stated.
 
+import type { TransportInfo } from '../../../../base/contracts/contact.js';
 import { utf8 } from '../../../../base/id/bytes.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { keyOf } from '../../../../base/id/key.js';
@@ -11,7 +12,14 @@ import type { Post } from '../rules.js';
 const SELF = 'self ';
 
 export function seatNameOf(target: DialTarget): string {
-  return `[${addressesOf(target).map(addressKey).sort()}]`;
+  return `[${addressesOf(target).map(textOfAddress).sort()}]`;
+}
+
+/** Without `tls`, a host that learns the seat would dial it in clear text. */
+function textOfAddress(address: TransportInfo): string {
+  const { type, host, port, path, tls } = address;
+  if (host === undefined) return addressKey(address);
+  return JSON.stringify({ type, host, port, path, tls: tls === true || undefined });
 }
 
 /** The seat of a node with `keepers: 'self'` has no address. */

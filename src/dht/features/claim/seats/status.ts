@@ -2,6 +2,7 @@
 
 import { DisgoverError } from '../../../../base/errors.js';
 import { type KeeperStatus, noKeepersError } from '../../../../base/keepers.js';
+import { NEVER } from '../rules.js';
 import { textOfSeat } from './seat-names.js';
 import type { Finding, Seat, Seats } from './seats.js';
 
@@ -13,9 +14,11 @@ const WHY_MISSING: Readonly<Record<Exclude<Finding, 'keeper'>, string>> = {
   old: 'runs disgover 0.9.0, which has no keepers: upgrade it as the changelog says',
 };
 
-export function statusOf(seat: Seat, now: number): KeeperStatus {
+/** A seat that has not responded since `askedAt` is missing, whatever it has said before. */
+export function statusOf(seat: Seat, now: number, askedAt = NEVER): KeeperStatus {
   const status = { address: textOfSeat(seat.name), isOwn: seat.isOwn };
-  if (seat.finding !== 'keeper') return { ...status, state: 'missing', why: WHY_MISSING[seat.finding] };
+  const finding = seat.isOwn || seat.foundAt >= askedAt ? seat.finding : 'silent';
+  if (finding !== 'keeper') return { ...status, state: 'missing', why: WHY_MISSING[finding] };
   if (seat.isInConflict) return { ...status, state: 'conflict', why: 'gives out no new names: see its log' };
   if (now < seat.matureAt) return { ...status, state: 'young', why: 'has not run for maxLeaseMs yet' };
   return { ...status, state: 'ready' };

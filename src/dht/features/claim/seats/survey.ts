@@ -72,6 +72,15 @@ export class Survey {
     await Promise.all(seats.current.flatMap((seat) => (seat.finding === 'unasked' ? this.#ask(seat) : [])));
   }
 
+  /** For a host that may have no renewals to keep it informed. It waits only if no keeper is known to respond. */
+  async refresh(): Promise<void> {
+    const { elapsed, options } = this.#deps;
+    const { current } = this.#owner.seats;
+    if (!current.some(({ finding }) => finding === 'keeper')) return this.askAll();
+    for (const seat of current)
+      if (!seat.isOwn && elapsed.now() >= seat.foundAt + options.maxLeaseMs) void this.#ask(seat);
+  }
+
   /** A host has taken this node for a keeper. So a name may have moved here, away from the node that an open link leads to. */
   onMistaken(): void {
     const { elapsed, options } = this.#deps;
