@@ -21,7 +21,7 @@ describe('a deploy that changes the list', () => {
   for (const [before, after, order] of [
     ['a', 'abc', 'bac'],
     ['abc', 'abcde', 'dabce'],
-    ['abcde', 'abc', 'abcde'],
+    ['abcde', 'abc', 'eabcd'],
     ['abc', 'abd', 'dcab'],
   ] as const)
     it(

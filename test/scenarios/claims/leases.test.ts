@@ -241,3 +241,17 @@ describe('a full keeper @slow', () => {
     }, LONG_LEASE_MS),
   );
 });
+
+describe('the leases of a healthy host', () => {
+  it('outlast its questions about hundreds of names of a silent owner', () =>
+    amongOwners(
+      async (nodes) => {
+        const own = await nodes.get('node-0').claim({ name: 'own' });
+        await claimAll(nodes, 'node-1', namesOf(500));
+        nodes.cutOff('node-1');
+        expect(areMine(await claimAll(nodes, 'node-0', namesOf(500)))).to.deep.equal([true]);
+        expect(own.stillOwns()).to.equal(true);
+      },
+      { count: 2, replicas: 20, maxLeaseMs: 2_000 },
+    ));
+});

@@ -13,9 +13,10 @@ import { type KeeperStatus, noKeepersError, STILL_LOOKING } from '../../../base/
 import { addressesOf, addressKey } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Ping, Pong } from '../../../base/wire/messages.js';
+import type { RpcClient } from '../../../net/rpc/client.js';
 import type { DialPolicy, DialTarget } from '../../../net/session/dial-policy.js';
 import type { Session } from '../../../net/session/session.js';
-import { askOwnerAt, askPledgedHost, pongOf } from './ask-owner.js';
+import { askPledgedHost, OwnerQuestions, pongOf } from './ask-owner.js';
 import { Claims, type ClaimsDeps } from './claims.js';
 import { Keeper, type KeeperDeps } from './keeper/keeper.js';
 import { mayDecideOwners } from './keeper/rivals.js';
@@ -28,7 +29,7 @@ import { Survey, type SurveyDeps } from './seats/survey.js';
 
 export type ClaimingDeps = ClaimsDeps &
   KeeperDeps &
-  SurveyDeps & { readonly dialPolicy: Pick<DialPolicy, 'trust'> };
+  SurveyDeps & { readonly dialPolicy: Pick<DialPolicy, 'trust'>; readonly client: Pick<RpcClient, 'askOwner'> };
 
 /** A node with more seeds finds the keepers among these, or needs the option. */
 const MAX_GUESSES = 16;
@@ -41,6 +42,7 @@ export class Claiming {
   keeper: Keeper | undefined;
   readonly books: Books;
   readonly ownerships: Ownerships;
+  readonly questions: OwnerQuestions;
   readonly claims: Claims;
   readonly #deps: ClaimingDeps;
   readonly #survey: Survey;
@@ -60,6 +62,7 @@ export class Claiming {
     this.#survey = new Survey(deps, this);
     this.books = new Books(deps, this);
     this.ownerships = new Ownerships(deps);
+    this.questions = new OwnerQuestions(this, deps.client);
     this.claims = new Claims(deps, this);
     this.seats.onChange = () => {
       this.#survey.hasSeenMature ||= this.seats.areMature;
@@ -121,7 +124,7 @@ export class Claiming {
     // The name chooses the first keeper, which spreads the load.
     const first = own >= 0 ? own : (keyOfId(id)[0] as number) % keepers.length;
     for (const seat of [...keepers.slice(first), ...keepers.slice(0, first)]) {
-      const answer = await askOwnerAt(seat, id, this, this.#deps.client);
+      const answer = await this.questions.ask(seat, id);
       if (answer !== undefined) return typeof answer === 'object' ? answer : undefined;
       this.seats.onNoKeeper(seat, 'silent');
     }

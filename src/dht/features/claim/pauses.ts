@@ -66,21 +66,26 @@ export class Pauses {
     return Math.max(leaseMs, runningCalls * STANDBY_QUESTION_MS);
   }
 
+  /** The time over which claims spread once their names are free. */
+  spreadOf(runningCalls: number, areKeepersYoung: boolean): number {
+    const leastMs = areKeepersYoung ? COLD_SPREAD_MS : runningCalls > BURST ? BURST_SPREAD_MS : 0;
+    return Math.max(leastMs, this.#deps.roundTrip.fewMs(SPREAD_ROUND_TRIPS));
+  }
+
   /**
    * @param freeAt When the keepers may pledge the name, unless its host renews it.
    * @param collisions How often in a row the claim has met others. Set if a rival has the pledges, and has not won yet.
    */
-  afterRefusal(freeAt: number, collisions: number | undefined, areKeepersYoung: boolean): number {
+  afterRefusal(freeAt: number, collisions: number | undefined, spreadMs: number): number {
     const { elapsed, roundTrip } = this.#deps;
     const random = this.#random;
-    const spreadMs = areKeepersYoung ? COLD_SPREAD_MS : roundTrip.fewMs(SPREAD_ROUND_TRIPS);
     const freeInMs = Math.max(freeAt - elapsed.now(), 0);
     const untilFreeMs = freeInMs + spreadMs * random;
     if (collisions !== undefined)
       return Math.min(Math.min(roundTrip.fewMs(2 ** collisions), ROUND_MS) * random, untilFreeMs);
-    // A poll just after the end of the pledges would win all names for one node.
+    // A poll that arrives just after the end of the pledges would win all names for one node.
     const pollMs = this.untilPoll();
-    return pollMs < freeInMs ? pollMs : untilFreeMs;
+    return pollMs + roundTrip.fewMs(SPREAD_ROUND_TRIPS) < freeInMs ? pollMs : untilFreeMs;
   }
 
   /** For a claim that has got its pledges: how long it should still leave the name to others. */

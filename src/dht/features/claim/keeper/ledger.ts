@@ -105,6 +105,12 @@ export class Ledger {
     return book.session.endedBy !== undefined || this.#now > book.overdueAt ? 'silent' : book.session;
   }
 
+  /** The host of the name has left a question unanswered. Until it renews its book, others need not wait for it. */
+  onHostSilent(key: Key): void {
+    const book = this.#byName.get(tokenOf(key));
+    if (book !== undefined) book.overdueAt = NEVER;
+  }
+
   /** Without `session`, this node is the host. */
   apply(changes: BookChanges, session?: Session): BookState {
     const now = this.#now;
