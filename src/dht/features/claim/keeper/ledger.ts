@@ -108,7 +108,7 @@ export class Ledger {
   /** The host of the name has left a question unanswered. Until it renews its book, others need not wait for it. */
   onHostSilent(key: Key): void {
     const book = this.#byName.get(tokenOf(key));
-    if (book !== undefined) book.overdueAt = NEVER;
+    if (book !== undefined) book.overdueAt = Number.NEGATIVE_INFINITY;
   }
 
   /** Without `session`, this node is the host. */
