@@ -3,7 +3,15 @@
 import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, areLost, areMine, claimAll, claimAt, namesOf, ownersSeenBy } from '../../support/owners.js';
+import {
+  amongOwners,
+  areLost,
+  areMine,
+  claimAll,
+  claimAt,
+  namesOf,
+  ownersSeenBy,
+} from '../../support/owners.js';
 import { ID_OF_KEY, KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
 
 const LEASE_MS = 5_000;

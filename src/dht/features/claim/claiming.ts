@@ -29,7 +29,10 @@ import { Survey, type SurveyDeps } from './seats/survey.js';
 
 export type ClaimingDeps = ClaimsDeps &
   KeeperDeps &
-  SurveyDeps & { readonly dialPolicy: Pick<DialPolicy, 'trust'>; readonly client: Pick<RpcClient, 'askOwner'> };
+  SurveyDeps & {
+    readonly dialPolicy: Pick<DialPolicy, 'trust'>;
+    readonly client: Pick<RpcClient, 'askOwner'>;
+  };
 
 /** A node with more seeds finds the keepers among these, or needs the option. */
 const MAX_GUESSES = 16;
