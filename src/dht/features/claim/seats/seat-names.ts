@@ -1,6 +1,6 @@
 // The name of a seat is the JSON of its addresses, so a host can dial each seat of a list that a keeper has stated.
 
-import type { TransportInfo } from '../../../../base/contracts/contact.js';
+import type { TransportInfo } from '../../../../base/contracts/transport.js';
 import { utf8 } from '../../../../base/id/bytes.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { keyOf } from '../../../../base/id/key.js';
