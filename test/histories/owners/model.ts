@@ -39,8 +39,8 @@ import type { OwnerScene } from './scene.js';
 
 export const JOBS = ['job/0', 'job/1', 'job/2'];
 const RECOVERY_LEASES = 3;
-/** Less than the shortest lease. */
-const HANDOFF_MS = 2_000;
+/** A standby asks again within a second. A plain claim then gives unresponsive holders up to two seconds. */
+const HANDOFF_MS = 3_000;
 /** This long after the last fault, finds are exact. */
 const SETTLE_MS = 60_000;
 const POLL_MS = 250;
