@@ -8,7 +8,7 @@ import { descriptionOf, greatest } from '../../src/plugin.js';
 import { identityOf } from '../support/agent-machines.js';
 import { expectThrowsCode } from '../support/expect-code.js';
 import { outcome, put, remove, restart, story } from '../support/simulated-agents.js';
-import { SimulatedGroup } from '../support/simulated-group.js';
+import { addressOf, SimulatedGroup } from '../support/simulated-group.js';
 import { checkArbiter } from '../support/untimed-arbiter-check.js';
 
 const rankOf = ({ data }: Contact) => (typeof data === 'number' ? data : 0);
@@ -65,7 +65,7 @@ describe('byPrefix', () => {
   });
 
   it('carries signed names, sets, standbys and claims among 24 nodes with 3 replicas @slow', async () => {
-    const nodes = new SimulatedGroup(1, { replicas: 3, logger });
+    const nodes = new SimulatedGroup(1, { replicas: 3, logger, keepers: [addressOf('n0')] });
     await nodes.run(async () => {
       for (let i = 0; i < 24; i++) await nodes.start(`n${i}`, i ? ['n0'] : [], mixed(`key ${i}`));
       const [a, b, c] = [nodes.get('n1'), nodes.get('n2'), nodes.get('n3')];

@@ -109,12 +109,16 @@ describe('a plain string that is valid base64', () => {
 
   for (const call of ['register', 'claim'] as const)
     it(`causes one warning as the id in ${call} if it reads like a word, and then works as an id`, () =>
-      withNodes(2, async (_nodes, node) => {
-        const contact = { id: 'auth', data: 7 };
-        await (call === 'claim' ? node.claim(contact) : node.register(contact));
-        expect([(await node.find('auth'))?.data, await node.unregister('auth')]).to.deep.equal([7, true]);
-        expect(warningsOf(node).map(({ code }) => code)).to.deep.equal(['ERR_BAD_ID']);
-      }));
+      withNodes(
+        1,
+        async (_nodes, node) => {
+          const contact = { id: 'auth', data: 7 };
+          await (call === 'claim' ? node.claim(contact) : node.register(contact));
+          expect([(await node.find('auth'))?.data, await node.unregister('auth')]).to.deep.equal([7, true]);
+          expect(warningsOf(node).map(({ code }) => code)).to.deep.equal(['ERR_BAD_ID']);
+        },
+        { expect: 1 },
+      ));
 });
 
 describe("unregister of a service's name", () => {

@@ -20,10 +20,14 @@ describe('a contact that is far too large', () => {
   };
   for (const [name, call] of Object.entries(calls))
     it(`is refused by ${name} before it is copied`, () =>
-      withNodes(2, async (_nodes, node) => {
-        const { message } = await expectCode(call(node), 'ERR_CONTACT_TOO_LARGE');
-        expect(message).to.match(/at data\[0\].*a contact may have 3072 B/);
-      }));
+      withNodes(
+        1,
+        async (_nodes, node) => {
+          const { message } = await expectCode(call(node), 'ERR_CONTACT_TOO_LARGE');
+          expect(message).to.match(/at data\[0\].*a contact may have 3072 B/);
+        },
+        { expect: 1 },
+      ));
 
   it('is not copied for a call that has to wait behind others', () => {
     for (const data of [grid, Array(8_000_000)]) expect(copyOfPlain({ id, data })).to.equal(undefined);

@@ -99,6 +99,10 @@ export function amongOwners(
   );
 }
 
+/** The same group without keepers, for stories in which nobody claims. */
+export const amongHolders: typeof amongOwners = (scenario, options) =>
+  amongOwners(scenario, { ...options, hasKeepers: false });
+
 export const areMine = (claims: readonly ClaimResult[]) => [...new Set(claims.map(({ isMine }) => isMine))];
 export const areLost = (claims: readonly ClaimResult[]) => [
   ...new Set(claims.map(({ lost }) => lost.aborted)),

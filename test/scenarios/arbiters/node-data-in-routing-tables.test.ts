@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import type { Contact } from '../../../src/index.js';
-import { amongOwners, withKey } from '../../support/owners.js';
+import { amongHolders, withKey } from '../../support/owners.js';
 import type { StartOptions } from '../../support/simulated-group.js';
 
 const unionOf = (a: Contact, b: Contact) => [...new Set([a.data, b.data].flat())].sort();
@@ -14,7 +14,7 @@ const merging = (merge: (a: Contact, b: Contact) => Contact): StartOptions => ({
 
 /** A node crashes and restarts with each `data` in turn. Its peers must then have `expected`, soon and much later. */
 function expectInTables(options: StartOptions, runs: readonly unknown[], expected: unknown) {
-  return amongOwners(
+  return amongHolders(
     async (nodes) => {
       const peers = nodes.all;
       for (const data of runs) {

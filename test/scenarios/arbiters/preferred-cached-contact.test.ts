@@ -23,7 +23,8 @@ const withPrimaryCutOff = (
 ) =>
   amongOwners(
     async (nodes) => {
-      const [primary, reader, standby, ...others] = byDistance(nodes).reverse() as [string, string, string];
+      const hosts = byDistance(nodes).filter((host) => host.startsWith('node-'));
+      const [primary, reader, standby, ...others] = hosts.reverse() as [string, string, string];
       if (call === 'register') await nodes.get(standby).register({ name, data: 1 });
       const [host, contact] = [nodes.get(primary), { name, data: 9 }];
       await (call === 'claim' ? host.claim(contact) : host.register(contact));
@@ -32,7 +33,7 @@ const withPrimaryCutOff = (
       nodes.cutOff(primary, { from: [standby, ...others] });
       await scenario({ nodes, primary, standby, read });
     },
-    { count: 12, arbiter },
+    { count: 12, arbiter, hasKeepers: call === 'claim' },
   );
 
 describe('a cached contact that the arbiter prefers to the result of the holders', () => {
@@ -107,7 +108,7 @@ describe('a reader of a primary and a standby that keep updating their contacts'
         for (const data of [1, 2]) await nodes.get(`node-${data}`).register({ name, data });
         await scenario(nodes);
       },
-      { count, arbiter, replicas: 20 },
+      { count, arbiter, replicas: 20, hasKeepers: false },
     );
 
   for (const count of [5, 12]) {

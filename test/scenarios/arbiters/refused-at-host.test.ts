@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { type ArbiterAdmission, Refusal } from '../../../src/plugin.js';
 import { expectCode } from '../../support/expect-code.js';
 import { outcome, put, story } from '../../support/simulated-agents.js';
-import { SimulatedGroup } from '../../support/simulated-group.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 
 const WHY = 'the port must be a number';
 const TAKEN = 'another team has this name';
@@ -13,7 +13,7 @@ const arbiterAdmission: ArbiterAdmission = ({ data, team }, { known }) => {
 
 const run = (scenario: (group: SimulatedGroup, reasons: unknown[]) => Promise<void>, strict = true) =>
   new SimulatedGroup(1, { arbiterAdmission, strict }).run(async (group) => {
-    await group.startMany(3);
+    await group.startMany(3, { keepers: [addressOf('node-0')] });
     const reasons: unknown[] = [];
     group.get('node-0').on('registrationRefused', ({ code, detail }) => reasons.push([code, detail]));
     await scenario(group, reasons);

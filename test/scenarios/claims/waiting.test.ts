@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { amongOwners, claimAt, hostRange, ownersSeenBy } from '../../support/owners.js';
-import type { SimulatedGroup } from '../../support/simulated-group.js';
+import { SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const waiting = { wait: true, leaseMs: 5_000 };
@@ -82,5 +82,15 @@ describe('a claim that waits', () => {
       await nodes.runtime.sleep(5_000);
       await nodes.get('node-2').register({ name: 'cart-0', data: 'moved' });
       expect((await claim).isMine).to.equal(true);
+    }));
+});
+
+describe('a standby that starts before its keepers', () => {
+  it('wins once they count', () =>
+    new SimulatedGroup(1, WITH_KEEPERS).run(async (group) => {
+      const claiming = (await group.start('early')).claim({ name: 'job' }, { wait: true, timeoutMs: 20_000 });
+      await group.runtime.sleep(5_000);
+      await group.startKeepers();
+      expect((await claiming).isMine).to.equal(true);
     }));
 });

@@ -3,14 +3,14 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Contact, FindOptions } from '../../../src/index.js';
-import { amongOwners, byDistance, ownersSeenBy } from '../../support/owners.js';
+import { amongHolders, byDistance, ownersSeenBy } from '../../support/owners.js';
 
 const name = 'cart-0';
 const arbiter = (a: Contact | undefined, b: Contact) => (a && Number(a.data) > Number(b.data) ? a : b);
 
 describe('a fresh find while an earlier one still waits for a paused host', () => {
   it('has the update that was acknowledged in between', () =>
-    amongOwners(
+    amongHolders(
       async (nodes) => {
         await nodes.get('node-2').register({ name, data: 9 });
         await nodes.get('node-1').register({ name, data: 1 });
@@ -30,7 +30,7 @@ describe('a fresh find while an earlier one still waits for a paused host', () =
 
 describe('a find of a set with leases on a node that watches it', () => {
   it("follows the watch at once, but keeps a dead host's elements", () =>
-    amongOwners(
+    amongHolders(
       async (nodes) => {
         const [reader, a, b] = byDistance(nodes).reverse() as [string, string, string];
         const read = async (options?: FindOptions) => (await nodes.get(reader).find({ name }, options))?.data;

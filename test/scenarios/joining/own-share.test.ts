@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { type Disgover, idOf } from '../../../src/index.js';
-import { SimulatedGroup } from '../../support/simulated-group.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const NAMES_OF_A_HOST = 70;
@@ -11,10 +11,10 @@ const namesOf = (host: string) => Array.from({ length: NAMES_OF_A_HOST }, (_, i)
 const heldBy = (node: Disgover) => sizeOf(node, 'held');
 
 async function startHosts(group: SimulatedGroup, count: number): Promise<void> {
-  await group.startMany(count);
+  await group.startMany(count, { keepers: [addressOf('node-0')] });
   await group.runtime.sleep(15_000);
   for (const [host, node] of group.byName)
-    await Promise.all(namesOf(host).map((name) => node.claim({ name, data: DATA }, { leaseMs: 10_000 })));
+    await Promise.all(namesOf(host).map((name) => node.claim({ name, data: DATA })));
   await group.runtime.sleep(1_000);
 }
 

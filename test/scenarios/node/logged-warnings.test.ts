@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { actors } from '../../../src/actors/index.js';
 import type { Disgover } from '../../../src/index.js';
 import { amongOwners, claimAll, claimAt, hostRange, namesOf, ownersSeenBy } from '../../support/owners.js';
-import type { SimulatedGroup, StartOptions } from '../../support/simulated-group.js';
+import { KEEPER_HOSTS, type SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const [DEBUG, INFO, WARN] = [20, 30, 40];
 const HOST = 'observed';
@@ -25,7 +25,7 @@ interface Observed {
 /** Five nodes, of which the last logs with pino. */
 const observe = (
   scenario: (observed: Observed) => Promise<void>,
-  ofAll: StartOptions = {},
+  ofAll: StartOptions & { hasKeepers?: boolean } = {},
   own: StartOptions = {},
 ) =>
   amongOwners(
@@ -59,13 +59,12 @@ const closeAll = (nodes: SimulatedGroup, hosts: string[]) =>
   Promise.all(hosts.map((host) => nodes.take(host).close()));
 
 describe('a lost claim', () => {
-  const causes: [string, (nodes: SimulatedGroup) => unknown, StartOptions?][] = [
-    ['cutOff', (nodes) => nodes.cutOff(HOST)],
-    ['noQuorum', (nodes) => closeAll(nodes, hostRange(1, 4)), { quorum: 3 }],
+  const causes: [string, (nodes: SimulatedGroup) => unknown][] = [
+    ['noPledges', (nodes) => nodes.cutOff(HOST)],
     ['paused', (nodes) => nodes.runtime.setTimer(8_000, nodes.pause(HOST))],
     ['taken', (nodes) => Promise.all(namesOf(20).map((name) => nodes.get('node-0').register({ name })))],
   ];
-  for (const [cause, fault, options] of causes)
+  for (const [cause, fault] of causes)
     it(`is counted as ${cause}, and twenty of them are logged once`, () =>
       observe(async ({ nodes, counted, linesAt, courseOf, conditions }) => {
         const [claim] = await claimAll(nodes, HOST, namesOf(20), leased);
@@ -79,7 +78,7 @@ describe('a lost claim', () => {
         expect(conditions()).to.include('claimLost');
         await nodes.runtime.sleep(60_000);
         expect(courseOf('claimLost')).to.deep.equal(['begins', 'ends']);
-      }, options));
+      }));
 
   it('is not reported if the application has released it', () =>
     observe(async ({ nodes, linesAt, counted }) => {
@@ -94,15 +93,14 @@ describe('the log of a node', () => {
       expect([...linesAt(INFO), ...linesAt(WARN)].map(({ msg }) => msg)).to.deep.equal(['state']);
     }));
 
-  it('names a host that has crashed, and says that its names are taken over', () =>
-    observe(async ({ nodes, linesAt }) => {
+  it('names a host that has crashed, and counts the names that it takes over', () =>
+    observe(async ({ nodes, linesAt, counted }) => {
       await claimAll(nodes, 'node-3', namesOf(20), leased);
       const peer = nodes.get('node-3').id;
       nodes.kill('node-3');
       await claimAll(nodes, HOST, namesOf(20), leased);
       expect(linesAt(INFO).filter((line) => line.peer === peer)).to.have.length(1);
-      expect(linesAt(WARN)).to.have.length(1);
-      expect(linesAt(WARN)[0]).to.include({ condition: 'takeover', peer, address: 'memory://node-3:1' });
+      expect(counted.filter((name) => name === 'takeover')).to.have.length(20);
     }));
 
   it('does not say that a host behind a rejecting firewall has exited', () =>
@@ -120,7 +118,7 @@ describe('the log of a node', () => {
 
   it('has each pause once, however many leases notice it', () =>
     observe(async ({ nodes, node, courseOf }) => {
-      for (const leaseMs of [10_000, 11_000])
+      for (const leaseMs of [4_000, 5_000])
         await actors(node, { prefix: `${leaseMs}/`, leaseMs, activate: () => ({}) }).locate('lobby');
       for (const ms of [7_000, 20_000]) {
         nodes.runtime.setTimer(ms, nodes.pause(HOST));
@@ -130,30 +128,20 @@ describe('the log of a node', () => {
       expect(courseOf('paused')).to.deep.equal(['begins', 'begins', 'ends']);
     }));
 
-  it('says for as long as it lasts that the group is below its quorum', () =>
-    observe(
-      async ({ nodes, courseOf, conditions }) => {
-        await closeAll(nodes, hostRange(1, 4));
-        await nodes.runtime.sleep(600_000);
-        expect(conditions()).to.include('belowQuorum');
-        await nodes.start('node-1', ['node-0']);
-        await nodes.runtime.sleep(30_000);
-        expect([courseOf('belowQuorum'), conditions()]).to.deep.equal([['begins', 'ends'], []]);
-      },
-      { quorum: 3 },
-    ));
-
   it('has a failed find and the peers that do not respond, and a trace does not deny the id', () =>
-    observe(async ({ nodes, node, linesAt }) => {
-      nodes.cutOff([HOST, 'node-0']);
-      expect(await ownersSeenBy(nodes, HOST)).to.deep.equal(['ERR_LOOKUP_TIMEOUT']);
-      expect(await node.trace({ name: 'cart-0' }).catch(({ code }) => code)).to.equal('ERR_LOOKUP_TIMEOUT');
-      await nodes.runtime.sleep(10_000);
-      expect(linesAt(DEBUG).find(({ msg }) => msg === 'findFailed')).to.include({ contactName: 'cart-0' });
-      expect(linesAt(WARN).map(({ peer }) => peer)).to.have.members(
-        hostRange(1, 4).map((host) => nodes.get(host).id),
-      );
-    }));
+    observe(
+      async ({ nodes, node, linesAt }) => {
+        nodes.cutOff([HOST, 'node-0']);
+        expect(await ownersSeenBy(nodes, HOST)).to.deep.equal(['ERR_LOOKUP_TIMEOUT']);
+        expect(await node.trace({ name: 'cart-0' }).catch(({ code }) => code)).to.equal('ERR_LOOKUP_TIMEOUT');
+        await nodes.runtime.sleep(10_000);
+        expect(linesAt(DEBUG).find(({ msg }) => msg === 'findFailed')).to.include({ contactName: 'cart-0' });
+        expect(linesAt(WARN).map(({ peer }) => peer)).to.have.members(
+          hostRange(1, 4).map((host) => nodes.get(host).id),
+        );
+      },
+      { hasKeepers: false },
+    ));
 
   for (const [downMs, course] of [
     [30_000, []],
@@ -176,7 +164,7 @@ describe('the log of a node', () => {
   it('does not grow with the calls that an isolated host gets', () =>
     observe(async ({ nodes, node, linesAt, conditions }) => {
       const rooms = actors(node, { prefix: 'room/', activate: () => ({}) });
-      await closeAll(nodes, hostRange(0, 4));
+      await closeAll(nodes, [...hostRange(0, 4), ...KEEPER_HOSTS]);
       const linesAfterCalls = async () => {
         for (const name of namesOf(45))
           await Promise.all([void rooms.locate(name).catch(() => {}), nodes.runtime.sleep(2_000)]);
@@ -218,17 +206,6 @@ describe('the log of a node', () => {
       { listen: false, seeds: ['memory://node-0:1', 'memory://node-1:1'] },
     ));
 
-  it('has no warning about a claim that has waited for its group to form', () =>
-    observe(
-      async ({ nodes, node, courseOf, counted }) => {
-        await node.claim({ name: 'job' }).catch(() => nodes.runtime.sleep(2_000));
-        expect(counted).to.include('claimFailed CLAIM_UNDECIDED');
-        expect(courseOf('claimUndecided')).to.deep.equal([]);
-      },
-      {},
-      { group: 'another', expect: 5 },
-    ));
-
   it('has the error of a listener under `err`', () =>
     observe(async ({ nodes, node, linesAt }) => {
       node.on('nodeAdded', () => Promise.reject(new Error('the database is down')));
@@ -237,7 +214,7 @@ describe('the log of a node', () => {
       expect(linesAt(WARN)[0]).to.nested.include({ 'err.message': 'the database is down' });
     }));
 
-  it('says that it has no room, and a claim names the remedy @slow', () =>
+  it('says that it has no room, and a claim fails @slow', () =>
     observe(
       async ({ nodes, conditions }) => {
         const data = 'x'.repeat(2_500);
@@ -245,7 +222,7 @@ describe('the log of a node', () => {
         expect(conditions()).to.include('storeFull');
         const claims = namesOf(5).map((name) => claimAll(nodes, 'node-0', [`new ${name}`]));
         const errors = await Promise.all(claims.map((claim) => claim.then(() => '', String)));
-        expect(errors.join()).to.match(/CLAIM_UNDECIDED.*heldBytes/);
+        expect(errors.join()).to.include('TOO_MANY_CONTACTS');
       },
       { heldBytes: 2 ** 20 },
     ));

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { joinCluster } from '../../../src/cluster/index.js';
 import type { ClaimResult, Disgover } from '../../../src/index.js';
 import { amongOwners, areMine, claimAll, hostRange, namesOf, ownersSeenBy } from '../../support/owners.js';
-import { SimulatedGroup } from '../../support/simulated-group.js';
+import { SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 
 async function closeAndDrain(nodes: SimulatedGroup) {
@@ -14,7 +14,7 @@ async function closeAndDrain(nodes: SimulatedGroup) {
 
 /** Five hosts stand by for one job, and its owner turns slow. Returns the longest time without an owner. */
 async function longestGapMs(seed: number, roundTripMs: number): Promise<number> {
-  const nodes = new SimulatedGroup(seed, {}, { latencyMs: { min: 2, max: 8 } });
+  const nodes = new SimulatedGroup(seed, WITH_KEEPERS, { latencyMs: { min: 2, max: 8 } });
   const claims: ClaimResult[] = [];
   async function standBy(node: Disgover, data: string) {
     for (let turn = 0; turn < 100; turn++) {
@@ -25,8 +25,8 @@ async function longestGapMs(seed: number, roundTripMs: number): Promise<number> 
   }
   let [gapMs, longestMs] = [0, 0];
   await nodes.run(async () => {
-    for (const host of hostRange(0, 5)) await nodes.start(host, hostRange(0, 5));
-    for (const [host, node] of nodes.byName) standBy(node, host).catch(() => {});
+    await nodes.startKeepers();
+    for (const host of hostRange(0, 5)) standBy(await nodes.start(host), host).catch(() => {});
     await nodes.runtime.sleep(20_000);
     nodes.slowDown(claims[0]?.contact.data as string, roundTripMs);
     for (let step = 0; step < 900; step++) {
@@ -53,7 +53,7 @@ describe('an owner whose network turns slow', () => {
     amongOwners(
       async (nodes) => {
         await claimAll(nodes, 'node-4', namesOf(10), { leaseMs: 5_000 });
-        nodes.slowDown('node-4', 2_400);
+        nodes.slowDown('node-4', 4_000);
         const claims = await claimAll(nodes, 'node-1', namesOf(10), { wait: true, timeoutMs: 24_000 });
         expect(areMine(claims)).to.deep.equal([true]);
         await closeAndDrain(nodes);
@@ -75,7 +75,7 @@ describe('a healthy peer that is far away', () => {
             expect(cluster?.members().map(({ state }) => state)).to.deep.equal(Array(5).fill('alive'));
           }
         },
-        { count: 5 },
+        { count: 5, hasKeepers: false },
       ));
 
     it(`withdraws its name when it closes, at ${roundTripMs} ms`, () =>
@@ -89,7 +89,7 @@ describe('a healthy peer that is far away', () => {
           await nodes.runtime.sleep(60_000);
           expect(await ownersSeenBy(nodes, 'node-1')).to.deep.equal([undefined]);
         },
-        { count: 9, replicas: 20 },
+        { count: 9, replicas: 20, hasKeepers: false },
       ));
   }
 });

@@ -3,7 +3,7 @@ import { gSet } from '../../../arbiters/g-set.js';
 import { type Contact, type Disgover, type ErrorCode, idOf } from '../../../src/index.js';
 import { withSets } from '../../../src/plugin.js';
 import { expectCode } from '../../support/expect-code.js';
-import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
+import { addressOf, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'db';
 const dataAt = async (node: Disgover) => (await node.find({ name }, { fresh: true }))?.data;
@@ -16,7 +16,7 @@ const withNodes =
   ) =>
   () =>
     new SimulatedGroup(1, options).run(async (group) => {
-      await group.startMany(size);
+      await group.startMany(size, { keepers: [addressOf('node-0')] });
       await story(group.get('node-0'), group.get('node-1'), group);
     });
 

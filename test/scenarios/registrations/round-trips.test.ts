@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import sinon from 'sinon';
 import { Engine } from '../../../src/node/engine.js';
-import { amongOwners, hostRange, namesOf } from '../../support/owners.js';
+import { amongHolders, hostRange, namesOf } from '../../support/owners.js';
 import type { SimulatedGroup } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
@@ -19,7 +19,7 @@ async function registerEach(nodes: SimulatedGroup): Promise<void> {
 
 describe('a host that knows its whole group', () => {
   it('registers and unregisters in one round trip', () =>
-    amongOwners(async (nodes) => {
+    amongHolders(async (nodes) => {
       const host = nodes.get('node-1');
       await registerEach(nodes);
       for (const name of names) await host.unregister({ name });
@@ -30,7 +30,7 @@ describe('a host that knows its whole group', () => {
     }));
 
   it('learns of a holder that its routing table lacks from the other holders', () =>
-    amongOwners(async (nodes) => {
+    amongHolders(async (nodes) => {
       const [host, holder] = [nodes.get('node-1'), nodes.get('node-5')];
       await registerEach(nodes);
       const held = sizeOf(holder, 'held');
@@ -48,7 +48,7 @@ describe('a host that knows its whole group', () => {
     }));
 
   it('replaces holders that have just been killed', () =>
-    amongOwners(async (nodes) => {
+    amongHolders(async (nodes) => {
       await nodes.runtime.sleep(120_000);
       for (const host of hostRange(6, 24)) nodes.kill(host);
       await nodes.get('node-1').register({ name: 'new' });

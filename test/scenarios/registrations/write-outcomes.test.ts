@@ -6,7 +6,7 @@ import { localViewOf } from '../../../src/base/local-view.js';
 import { joinCluster } from '../../../src/cluster/index.js';
 import { type Contact, type Disgover, idOf } from '../../../src/index.js';
 import { Refusal } from '../../../src/plugin.js';
-import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
+import { addressOf, ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'db';
 const outcomeOf = (call: Promise<unknown>) =>
@@ -37,7 +37,8 @@ const withHost =
   ) =>
   () =>
     new SimulatedGroup(1, all).run(async (group) => {
-      await group.startMany(size, holders);
+      // The host finds this keeper among its seeds.
+      await group.startMany(size, { keepers: [addressOf('node-0')], ...holders });
       await group.start('host', ['node-0'], host);
       await group.runtime.sleep(15_000);
       await story(group.get('host'), group.get('node-0'), group);
@@ -52,9 +53,13 @@ describe('a write', () => {
         'rejects, and takes effect after the partition',
         withHost(setting, async (host, reader, group) => {
           await host.register({ name: 'old', data: 1 });
-          const claim = await host.claim({ name: 'job', data: 1 });
+          await host.register({ name: 'job', data: 1 });
           const heal = group.cutOff(host);
-          const calls = [host.register({ name, data: 1 }), claim.update(2), host.unregister({ name: 'old' })];
+          const calls = [
+            host.register({ name, data: 1 }),
+            host.register({ name: 'job', data: 2 }),
+            host.unregister({ name: 'old' }),
+          ];
           expect(await Promise.all(calls.map(outcomeOf))).to.deep.equal(Array(3).fill('ERR_UNCONFIRMED'));
           heal();
           await group.runtime.sleep(60_000);

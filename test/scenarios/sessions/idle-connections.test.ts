@@ -6,7 +6,7 @@ import { type SimulatedNetworkOptions, VirtualRuntime } from '../../../src/testi
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { amongOwners, namesOf } from '../../support/owners.js';
+import { amongHolders, namesOf } from '../../support/owners.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 import { hostAttested } from '../../support/unattested.js';
@@ -143,8 +143,6 @@ describe('idle sessions', () => {
               const calls = [
                 () => nodes.get('node-1').register({ name: 'db' }),
                 async () => expect(await nodes.get('node-2').find({ name: 'db' })).to.be.an('object'),
-                async () =>
-                  expect(await nodes.get('node-3').claim({ name: 'job' })).to.include({ isMine: true }),
               ];
               for (const call of calls) {
                 expect((await costOf(nodes, call)).ms / roundTripMs).to.be.at.most(12);
@@ -256,7 +254,7 @@ describe('an unused session', () => {
     [600_000, true],
   ] as const)
     it(`is ${isOpen ? 'open' : 'closed'} after two minutes, with a sessionIdleMs of ${sessionIdleMs}`, () =>
-      amongOwners(
+      amongHolders(
         async (nodes) => {
           for (const name of namesOf(40)) await nodes.get('node-1').register({ name });
           const sessions = sizeOf(nodes.get('node-1'), 'sessions');

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { type Contact, idOf } from '../../../src/index.js';
-import { amongOwners, hostRange } from '../../support/owners.js';
+import { amongHolders, hostRange } from '../../support/owners.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'seen';
@@ -43,7 +43,7 @@ for (const [title, options] of Object.entries(arbiters))
     ] as const)
       for (const how of ['close', 'crash'])
         it(`keeps its elements when its ${writerCount} writers among ${count} nodes ${how} and restart in turn`, () =>
-          amongOwners(
+          amongHolders(
             async (nodes) => {
               const writers = hostRange(count - writerCount, count);
               for (const writer of writers) await add(nodes, writer);
@@ -56,7 +56,7 @@ for (const [title, options] of Object.entries(arbiters))
           ));
 
     it('keeps the old elements of its only writer, which restarts and adds another', () =>
-      amongOwners(
+      amongHolders(
         async (nodes) => {
           await add(nodes, 'node-1', 'old');
           await restart(nodes, 'node-1');
@@ -67,7 +67,7 @@ for (const [title, options] of Object.entries(arbiters))
       ));
 
     it('stays deleted although a holder has missed the withdrawal', () =>
-      amongOwners(
+      amongHolders(
         async (nodes) => {
           await add(nodes, 'node-1', 'old');
           const heal = nodes.cutOff('node-1', { from: ['node-3'] });
@@ -84,7 +84,7 @@ for (const [title, options] of Object.entries(arbiters))
 
 describe('a set with leases', () => {
   it('loses the elements of a writer that restarts and does not add them again', () =>
-    amongOwners(
+    amongHolders(
       async (nodes) => {
         for (const writer of ['node-1', 'node-2']) await add(nodes, writer);
         await restart(nodes, 'node-1');

@@ -40,14 +40,19 @@ export class Pauses {
     this.#startedAt = deps.elapsed.now();
   }
 
+  /** `fewMs` is infinite until the node has measured a round trip. */
+  get #spreadMs(): number {
+    return Math.min(this.#deps.roundTrip.fewMs(SPREAD_ROUND_TRIPS), ROUND_MS);
+  }
+
   get #random(): number {
     return randomFraction(this.#deps.options.runtime);
   }
 
   /** @param yieldedAt When this node has released the name, if standbys were waiting. They then go first. */
   beforeFirstRound(runningCalls: number, yieldedAt: number): number {
-    const { elapsed, roundTrip } = this.#deps;
-    const turnMs = yieldedAt + POLL_MS.most + roundTrip.fewMs(SPREAD_ROUND_TRIPS) - elapsed.now();
+    const { elapsed } = this.#deps;
+    const turnMs = yieldedAt + POLL_MS.most + this.#spreadMs - elapsed.now();
     return Math.max(turnMs, runningCalls > BURST ? BURST_SPREAD_MS * this.#random : 0);
   }
 
@@ -69,7 +74,7 @@ export class Pauses {
   /** The time over which claims spread once their names are free. */
   spreadOf(runningCalls: number, areKeepersYoung: boolean): number {
     const leastMs = areKeepersYoung ? COLD_SPREAD_MS : runningCalls > BURST ? BURST_SPREAD_MS : 0;
-    return Math.max(leastMs, this.#deps.roundTrip.fewMs(SPREAD_ROUND_TRIPS));
+    return Math.max(leastMs, this.#spreadMs);
   }
 
   /**
@@ -85,7 +90,7 @@ export class Pauses {
       return Math.min(Math.min(roundTrip.fewMs(2 ** collisions), ROUND_MS) * random, untilFreeMs);
     // A poll that arrives just after the end of the pledges would win all names for one node.
     const pollMs = this.untilPoll();
-    return pollMs + roundTrip.fewMs(SPREAD_ROUND_TRIPS) < freeInMs ? pollMs : untilFreeMs;
+    return pollMs + this.#spreadMs < freeInMs ? pollMs : untilFreeMs;
   }
 
   /** For a claim that has got its pledges: how long it should still leave the name to others. */

@@ -1,10 +1,11 @@
-// A listening node of a proved group restarts, and a deploy waits for its readiness.
+// A keeper restarts, and a deploy waits for its readiness.
 
 import { expect } from 'chai';
-import { SimulatedGroup } from '../../support/simulated-group.js';
+import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
 import { backlogged, hostAttested } from '../../support/unattested.js';
 
 const HOSTS = ['a', 'b', 'c'];
+const OPTIONS = { keepers: HOSTS.map(addressOf), maxLeaseMs: 4_000 };
 
 async function restart(group: SimulatedGroup, { isBlocked = () => false as boolean, downMs = 0 }) {
   const start = (host: string, blocks = () => false as boolean) =>
@@ -18,11 +19,11 @@ async function restart(group: SimulatedGroup, { isBlocked = () => false as boole
   return start('c', isBlocked);
 }
 
-describe('nodes with maxLeaseMs that start together', () => {
+describe('keepers that start together', () => {
   for (const gapMs of [0, 5, 20, 100, 1_000])
     it(`are all ready as soon as they are old, if they start ${gapMs} ms apart`, async () => {
       for (const seed of [1, 2, 3, 4, 5, 6])
-        await new SimulatedGroup(seed, { quorum: 2, maxLeaseMs: 4_000, expect: 3 }).run(async (group) => {
+        await new SimulatedGroup(seed, OPTIONS).run(async (group) => {
           const start = async (host: string, i: number) => {
             await group.runtime.sleep(i * gapMs);
             await group.start(host, HOSTS, { transport: hostAttested(group.transportOf(host)) });
@@ -34,12 +35,12 @@ describe('nodes with maxLeaseMs that start together', () => {
     });
 });
 
-describe('a restarted node with maxLeaseMs', () => {
-  const proved = () => new SimulatedGroup(1, { quorum: 2, maxLeaseMs: 4_000 });
+describe('a restarted keeper', () => {
+  const withKeepers = () => new SimulatedGroup(1, OPTIONS);
 
   for (const downMs of [0, 100, 20_000]) {
     it(`is not ready while nobody can connect to it, after ${downMs} ms`, () =>
-      proved().run(async (group) => {
+      withKeepers().run(async (group) => {
         let isBlocked = true;
         const node = await restart(group, { isBlocked: () => isBlocked, downMs });
         for (let seconds = 0; seconds < 120; seconds++, await group.runtime.sleep(1_000))
@@ -51,7 +52,7 @@ describe('a restarted node with maxLeaseMs', () => {
       }));
 
     it(`is ready as soon as it is old if they can, after ${downMs} ms`, () =>
-      proved().run(async (group) => {
+      withKeepers().run(async (group) => {
         const node = await restart(group, { downMs });
         await group.runtime.sleep(4_000);
         expect(node.readiness().reasons).to.deep.equal([]);
