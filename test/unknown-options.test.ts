@@ -108,6 +108,7 @@ const calls: Record<string, Call> = {
   'Disgover.register': (options) => agent.node.register(id, options),
   'Disgover.unregister': (options) => agent.node.unregister(id, options),
   'Disgover.claim': (options) => agent.node.claim(id, options),
+  'Disgover.keepers': (options) => agent.node.keepers(options),
   'Disgover.find': (options) => agent.node.find(id, options),
   'Disgover.watch': (options) => agent.node.watch(id, options).next(),
   'Disgover.lookup': (options) => agent.node.lookup(id, options).next(),

@@ -117,16 +117,19 @@ describe('the log of a node', () => {
     }));
 
   it('has each pause once, however many leases notice it', () =>
-    observe(async ({ nodes, node, courseOf }) => {
-      for (const leaseMs of [4_000, 5_000])
-        await actors(node, { prefix: `${leaseMs}/`, leaseMs, activate: () => ({}) }).locate('lobby');
-      for (const ms of [7_000, 20_000]) {
-        nodes.runtime.setTimer(ms, nodes.pause(HOST));
-        await nodes.runtime.sleep(ms + 5_000);
-      }
-      await nodes.runtime.sleep(60_000);
-      expect(courseOf('paused')).to.deep.equal(['begins', 'begins', 'ends']);
-    }));
+    observe(
+      async ({ nodes, node, courseOf }) => {
+        for (const leaseMs of [10_000, 11_000])
+          await actors(node, { prefix: `${leaseMs}/`, leaseMs, activate: () => ({}) }).locate('lobby');
+        for (const ms of [7_000, 20_000]) {
+          nodes.runtime.setTimer(ms, nodes.pause(HOST));
+          await nodes.runtime.sleep(ms + 5_000);
+        }
+        await nodes.runtime.sleep(60_000);
+        expect(courseOf('paused')).to.deep.equal(['begins', 'begins', 'ends']);
+      },
+      { maxLeaseMs: 11_000 },
+    ));
 
   it('has a failed find and the peers that do not respond, and a trace does not deny the id', () =>
     observe(

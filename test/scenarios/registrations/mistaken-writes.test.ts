@@ -17,6 +17,7 @@ const withNodes =
   () =>
     new SimulatedGroup(1, options).run(async (group) => {
       await group.startMany(size, { keepers: [addressOf('node-0')] });
+      await group.runtime.sleep(6_000);
       await story(group.get('node-0'), group.get('node-1'), group);
     });
 

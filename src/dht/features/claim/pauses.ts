@@ -71,6 +71,11 @@ export class Pauses {
     return Math.max(leaseMs, runningCalls * STANDBY_QUESTION_MS);
   }
 
+  /** A host that is too slow to win skips a whole request between its rounds, or its pledges would block all others. */
+  afterSlowRound(roundMs: number): number {
+    return roundMs >= ROUND_MS / 2 ? ROUND_MS + POLL_MS.least : 0;
+  }
+
   /** The time over which claims spread once their names are free. */
   spreadOf(runningCalls: number, areKeepersYoung: boolean): number {
     const leastMs = areKeepersYoung ? COLD_SPREAD_MS : runningCalls > BURST ? BURST_SPREAD_MS : 0;
