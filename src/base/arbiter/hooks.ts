@@ -27,5 +27,7 @@ export function checkSignaturesAreVerified(where: string, given: object): void {
   const { arbiter, arbiterAdmission } = given as Readonly<Record<string, unknown>>;
   const description = typeof arbiter === 'function' ? descriptionOf(arbiter) : undefined;
   if (arbiterAdmission === undefined && /(?:^|:")signed /.test(description ?? ''))
-    throw badOption(`${where}: signed() checks nothing without arbiterAdmission: pass all of its result`);
+    throw badOption(
+      `${where}: signed() checks nothing without arbiterAdmission: call it, and pass all of its result`,
+    );
 }

@@ -208,8 +208,9 @@ describe('the function of signed() without its other hooks', () => {
     new SimulatedGroup().run(async (nodes) => {
       const { arbiter } = signed();
       const ofPrefixes = byPrefix({ 'dns/': signed() }).arbiter;
-      for (const alone of [arbiter, ofPrefixes])
+      for (const alone of [arbiter, ofPrefixes, signed as never])
         await expectCode(nodes.start('node', [], { arbiter: alone }), 'ERR_BAD_OPTION');
+      await expectCode(nodes.start('node', [], { ...signed }), 'ERR_BAD_OPTION');
       expect(() => byPrefix({ 'dns/': arbiter })).to.throw('pass all of its result');
     }));
 });
