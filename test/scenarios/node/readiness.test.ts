@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.js';
-import { KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
+import { addressOf, KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
 
 function reasonsOf(node: Disgover): string[] {
   const { isReady, reasons } = node.readiness();
@@ -20,6 +20,13 @@ describe('the readiness of a node', () => {
       expect(reasonsOf(node)).to.deep.equal([]);
       void node.close();
       expect(reasonsOf(node)).to.deep.equal(['closed']);
+    }));
+
+  it('needs no listening peer at the only keeper', () =>
+    new SimulatedGroup().run(async (group) => {
+      const keeper = await group.start('keeper', [], { keepers: [addressOf('keeper')] });
+      await group.runtime.sleep(6_000);
+      expect(reasonsOf(keeper)).to.deep.equal([]);
     }));
 
   it('waits at a keeper for maxLeaseMs, and at a host for a majority of keepers that are so old', () =>
