@@ -33,11 +33,16 @@ export interface ActorsOptions<Actor, Data extends object = object> {
   /** An actor stops after this time without a running call or an open socket. Default 60000. `Infinity`: never. */
   readonly idleMs?: number | undefined;
   /**
-   * How long a host may be unresponsive before it stops its actors and others start them. The node's `maxLeaseMs` is both
-   * the default and the limit. Without that option, the default is 5000.
+   * How long a host may be unresponsive before it stops its actors and others start them. Default: the node's
+   * `maxLeaseMs`. That of the keepers is the limit, and so is the node's own if it has their list.
    */
   readonly leaseMs?: number | undefined;
-  /** How long a call may wait for its actor. Default: 15000 more than the node's `maxLeaseMs`, or else than `leaseMs`. */
+  /**
+   * Whether `find` and `watch` see the actors. With `false`, a start involves only the keepers, and so costs less. A node with
+   * an `arbiterAdmission` announces its actors anyway, because only the holders can refuse a name. Default true.
+   */
+  readonly announce?: boolean | undefined;
+  /** How long a call may wait for its actor. Default: 15000 more than the node's `maxLeaseMs`, or than a longer `leaseMs`. */
   readonly timeoutMs?: number | undefined;
   /** How long a stop lets running calls go on before it closes their connections. Default 10000. */
   readonly graceMs?: number | undefined;
@@ -186,7 +191,7 @@ export interface Actors<Actor, Data extends object = object> {
   /**
    * Resolves to the local actor or to its owner's contact, and starts the actor if it runs nowhere. The actor may stop
    * at any later time, so use `call` for work that it must finish first.
-   * @throws DisgoverError `ERR_BAD_ID`, `ERR_BUSY`, `ERR_TIMEOUT`, `ERR_NO_ENDPOINT`; as `claim` and `activate`.
+   * @throws DisgoverError `ERR_BAD_ID`, `ERR_BUSY`, `ERR_TIMEOUT`, `ERR_NO_ENDPOINT`, `ERR_NO_KEEPERS`; as `claim` and `activate`.
    */
   locate(
     name: string,

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { QUORUM_FLAWS, QUORUM_RULE, searchQuorums } from './quorums.js';
 import { FLAWS, RULE, type Size } from './rule.js';
 import { search } from './search.js';
 
@@ -7,35 +6,27 @@ const tagOf = ({ leases }: Size) => (Math.max(...leases) > 2 ? ' @slow' : '');
 
 describe('the exhaustive search of pledges', () => {
   const sizes: readonly Size[] = [
-    { nodes: 3, quorum: 2, leases: [2, 2] },
-    { nodes: 5, quorum: 3, leases: [2, 1] },
-    // These include each size that a flaw needs to show.
-    { nodes: 3, quorum: 2, leases: [3, 1] },
-    { nodes: 3, quorum: 2, leases: [3, 2] },
+    { lists: ['abc'], leases: [2, 2] },
+    { lists: ['abcde'], leases: [2, 1] },
+    // A deploy goes from one list to the other, in either direction and in any order.
+    { lists: ['a', 'abc'], leases: [2, 1] },
+    { lists: ['abc', 'abd'], leases: [1, 1] },
+    { lists: ['abc', 'abcde'], leases: [1, 1] },
+    // These include each lease that a flaw needs to show.
+    { lists: ['abc'], leases: [3, 1] },
+    { lists: ['abc'], leases: [3, 2] },
   ];
   for (const size of sizes)
-    it(`finds at most one owner among ${size.nodes} nodes, with leases of ${size.leases.join(' and ')}${tagOf(size)}`, () => {
+    it(`finds at most one owner with the keepers ${size.lists.join(' or ')}, and leases of ${size.leases.join(' and ')}${tagOf(size)}`, () => {
       const { counterexample, seen } = search(RULE, size);
       expect(counterexample, counterexample?.join('\n')).to.equal(undefined);
-      expect([...seen]).to.include.members(['A wins', 'A renews', 'A resumes', 'A releases', 'B wins']);
+      expect([...seen]).to.include.members(['A wins', 'A resumes', 'A releases', 'B wins']);
+      // A lease of one tick has ended by the next.
+      expect(seen.has('A renews')).to.equal(size.leases[0] > 1);
     });
 
   for (const { about, rule, size } of Object.values(FLAWS))
     it(`finds two owners if ${about}${tagOf(size)}`, () => {
       expect(search(rule, size).counterexample?.at(-1)).to.match(/A and B both own/);
-    });
-});
-
-describe('the exhaustive search of differing quorums', () => {
-  for (const smaller of [1, 2, 3, 4])
-    for (const larger of [smaller + 1, 20])
-      it(`finds a common node while the quorums are ${smaller} and ${larger}${smaller < 4 ? '' : ' @slow'}`, () => {
-        const steps = searchQuorums(QUORUM_RULE, { smaller, larger });
-        expect(steps, steps?.join('\n')).to.equal(undefined);
-      });
-
-  for (const { about, rule } of Object.values(QUORUM_FLAWS))
-    it(`finds two owners if ${about}`, () => {
-      expect(searchQuorums(rule, { smaller: 2, larger: 3 })?.at(-1)).to.match(/A and B both own/);
     });
 });

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { amongOwners, claimAt, hostRange, ownersSeenBy } from '../../support/owners.js';
-import type { SimulatedGroup } from '../../support/simulated-group.js';
+import { SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
 import { sizeOf } from '../../support/size-of.js';
 
 const waiting = { wait: true, leaseMs: 5_000 };
@@ -59,7 +59,7 @@ describe('a claim that waits', () => {
       await release();
       await nodes.runtime.sleep(5_000);
       expect(await ownersSeenBy(nodes, 'node-4')).to.deep.equal([undefined]);
-      for (const host of ['node-2', 'node-3']) expect(sizeOf(nodes.get(host), 'watches')).to.equal(0);
+      for (const host of ['node-2', 'node-3']) expect(sizeOf(nodes.get(host), 'claims')).to.equal(0);
     }));
 
   it('keeps the name when its deadline passes after it has won', () =>
@@ -81,6 +81,16 @@ describe('a claim that waits', () => {
       const claim = claimAt(nodes, 'node-2', { wait: true });
       await nodes.runtime.sleep(5_000);
       await nodes.get('node-2').register({ name: 'cart-0', data: 'moved' });
-      expect((await claim).contact.data).to.equal('moved');
+      expect((await claim).isMine).to.equal(true);
+    }));
+});
+
+describe('a standby that starts before its keepers', () => {
+  it('wins once they count', () =>
+    new SimulatedGroup(1, WITH_KEEPERS).run(async (group) => {
+      const claiming = (await group.start('early')).claim({ name: 'job' }, { wait: true, timeoutMs: 20_000 });
+      await group.runtime.sleep(5_000);
+      await group.startKeepers();
+      expect((await claiming).isMine).to.equal(true);
     }));
 });

@@ -1,4 +1,4 @@
-// Announces contacts whose holders are already known, because they have just voted on the contacts' claims. It needs no
+// Announces newly claimed contacts in a group whose nodes we all know, so the routing table has their holders. It needs no
 // lookup, and contacts that are announced together share one request to each holder.
 //
 // It handles only the usual case. If a holder refuses, is closing or knows of another holder, or if too few respond,
@@ -55,7 +55,7 @@ export class SharedAnnounces {
     const newHolders = otherHoldersIn(first, holders);
     if (newHolders.length + countOf('exited', first) === 0) return areEnough(first);
 
-    // The holders have changed since they voted. Only where every node is a holder do we know the new ones without a lookup.
+    // The holders differ from those in our routing table. Only where every node is a holder do we know the new ones without a lookup.
     const { lookupRunner } = this.#deps;
     const allHolders = [...holders, ...newHolders];
     if (!lookupRunner.isEveryNodeHolder || allHolders.length >= lookupRunner.replicas) return false;
