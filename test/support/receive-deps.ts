@@ -71,6 +71,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
       hostsOffering: () => [],
     },
     pingListeners: new Map(),
+    indirectProbes: { answer: unexpected },
     claiming: undefined,
     claimHooks: {},
     watchers: { add: unexpected, poll: unexpected },

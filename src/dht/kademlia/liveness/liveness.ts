@@ -125,6 +125,12 @@ export class Liveness {
     if (this.#outage.failedIds.size < OUTAGE_NODES) this.#outage.failedIds.add(failedNode.id);
   }
 
+  /** Lets the silence of an unresponsive node count only from `time`, because another node still hears from it. */
+  postponeSilence(node: EncodedContact, time: number): void {
+    const silence = this.#silenceOf(node);
+    if (silence !== undefined && time > silence.since) this.#setSilence(node, { ...silence, since: time });
+  }
+
   /** Records that other nodes or the application report a node in our routing table as unresponsive. */
   recordReportedSilence(node: EncodedContact): void {
     const now = this.#runtime.now();
