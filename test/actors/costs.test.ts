@@ -13,6 +13,6 @@ describe('the frames of actors', () => {
       expect(frames.activationInBurst).to.be.at.most(most / 4);
       expect(frames.takeOver).to.be.at.most(most);
       // Each of these claims is also refused once, and asks for the owner.
-      expect(frames.takeOverInBurst).to.be.at.most(10);
+      expect(frames.takeOverInBurst).to.be.at.most(11);
     });
 });

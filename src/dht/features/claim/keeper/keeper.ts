@@ -71,8 +71,9 @@ export class Keeper {
   }
 
   get seating(): Seating {
-    const isInConflict = this.isYoung && this.#conflict !== undefined;
-    return { ...this.#post, matureMs: this.#youth.matureMs, maxLeaseMs: this.#maxLeaseMs, isInConflict };
+    const [{ seat, list }, { matureMs }] = [this.#post, this.#youth];
+    const isInConflict = matureMs < 0 && this.#conflict !== undefined;
+    return { seat, list, matureMs, maxLeaseMs: this.#maxLeaseMs, isInConflict };
   }
 
   /** Why a deploy must not go on to the next keeper. */
@@ -97,7 +98,9 @@ export class Keeper {
     const isFromEarlier = changes.edition !== NO_EDITION && !this.ledger.hasGiven(changes.edition);
     if (isFromEarlier) this.#youth.expectLease(changes.leaseMs);
     const { matureMs, maxLeaseMs, isInConflict } = this.seating;
-    return { pledged: { ...this.ledger.apply(changes, session), matureMs, maxLeaseMs, isInConflict } };
+    return {
+      pledged: Object.assign(this.ledger.apply(changes, session), { matureMs, maxLeaseMs, isInConflict }),
+    };
   }
 
   expectLease(leaseMs: number): void {
