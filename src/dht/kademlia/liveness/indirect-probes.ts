@@ -15,9 +15,9 @@ import type { Ping, Pong } from '../../../base/wire/messages.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
 import type { SessionPool } from '../../../net/session/session-pool.js';
 import type { ResolvedOptions } from '../../options.js';
-import { type Majority, RECENT_RESPONSE_MS } from '../majority/majority.js';
+import type { Majority } from '../majority/majority.js';
 import type { Routing } from '../routing/routing.js';
-import type { Liveness } from './liveness.js';
+import { type Liveness, RECENT_RESPONSE_MS } from './liveness.js';
 
 export interface IndirectProbesDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;

@@ -25,6 +25,9 @@ import { covers, quarantineAfter } from './quarantine.js';
  */
 const MAX_GAP_BETWEEN_FAILURES_MS = 2 * times.silentNodeMs;
 
+/** A node that responded to a request sent within this time is not pinged again, so a burst of checks is cheap. */
+export const RECENT_RESPONSE_MS = limits.requestFloorMs;
+
 /** A period in which requests failed and no node responded. */
 export interface Outage {
   readonly ms: number;
