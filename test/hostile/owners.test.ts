@@ -3,11 +3,13 @@
 import { expect } from 'chai';
 import { type ClaimResult, Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { freePort } from '../support/free-port.js';
 import { idOf } from '../support/ids.js';
 import { RawListener, RawPeer, u16 } from '../support/raw-peer.js';
 import { StallFreeRuntime } from '../support/stall-free-runtime.js';
 
 const id = idOf('cart');
+const LEASE_MS = 2_000;
 const WITHDRAWS_ALL = [14, Buffer.from([1])] as const;
 const CLAIMED = [15, u16(50)] as const;
 /** With this part, a claimant of 0.9.0 asks for votes, and calls the hosts of all copies dead. */
@@ -23,8 +25,10 @@ describe('a peer beside a living owner', () => {
   let address: { host: string; port: number };
 
   beforeEach(async () => {
-    holder = await start({ keepers: 'self' });
-    owner = await start({ seeds: [holder.contact] });
+    const port = await freePort();
+    const keepers = [`tcp://127.0.0.1:${port}`];
+    holder = await start({ transport: tcp({ port }), keepers, maxLeaseMs: LEASE_MS });
+    owner = await start({ keepers, maxLeaseMs: LEASE_MS });
     address = holder.contact.transport as never;
     claim = await owner.claim({ id, data: 'owner', vectorClock: 5 });
   });
@@ -46,7 +50,7 @@ describe('a peer beside a living owner', () => {
   });
 
   it("cannot do so under the owner's id and address, if the owner has no key", async () => {
-    const plain = await start({ id: idOf('plain'), seeds: [holder.contact] });
+    const plain = await start({ id: idOf('plain'), seeds: [holder.contact], maxLeaseMs: LEASE_MS });
     await claim.release();
     claim = await plain.claim({ id, data: 'owner' });
     const peer = await RawPeer.greeted(address, {
