@@ -34,6 +34,14 @@ for (const listen of [true, false]) {
     );
 
     it(
+      'are found by their own host as soon as a lone start has ended',
+      inGroup(async (nodes) => {
+        await (await startHost(nodes, 'one', listen)).locate('a');
+        expect(hostOf(await nodes.get('one').find({ name: 'room/a' }))).to.equal('one');
+      }),
+    );
+
+    it(
       'are all found soon after a burst of starts',
       inGroup(async (nodes) => {
         const one = await startHost(nodes, 'one', listen);

@@ -1,6 +1,7 @@
 // Sends the announces of actors after their starts, which do not wait for them. A lone one goes at once, so that a find
 // right after the start does not cache a miss. Those that follow it go in batches, which share their requests.
 
+import { microtask } from '../../../../base/microtask.js';
 import type { Alarms } from '../../../../base/runtime/alarms.js';
 
 const BATCH_MS = 100;
@@ -20,7 +21,7 @@ export class ActorAnnounces<Actor> {
 
   add(actor: Actor): void {
     this.#waiting.push(actor);
-    if (!this.#isRunning) this.#alarms.after(0, () => this.#sendBatch());
+    if (!this.#isRunning) microtask(() => this.#sendBatch());
     this.#isRunning = true;
   }
 
