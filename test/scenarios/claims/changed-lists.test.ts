@@ -50,6 +50,28 @@ describe('a deploy that changes the list', () => {
       }),
     );
 
+  for (const [before, after, order] of [
+    ['abc', 'abcde', 'dabce'],
+    ['abcde', 'abc', 'eabcd'],
+  ] as const)
+    it(
+      `from ${before} to ${after} makes no claim wait, however quickly the keepers restart`,
+      inGroup(async (group) => {
+        await group.startKeepers([...before]);
+        const host = await group.start('host', [], withList(before));
+        let claims = 0;
+        for (const keeper of order) {
+          if (group.byName.has(keeper)) await group.take(keeper).close();
+          if (!after.includes(keeper)) continue;
+          const node = await group.start(keeper, [], withList(after));
+          do {
+            expect(await group.msOf(host.claim({ name: `job-${claims++}` })), keeper).to.be.below(1_000);
+            await group.runtime.sleep(250);
+          } while (!isReady(node) && claims < 200);
+        }
+      }),
+    );
+
   it(
     'lets no minority of the long list give out names with a keeper of the short one',
     inGroup(async (group) => {

@@ -53,9 +53,8 @@ export class Rivals {
   readonly #peers = new LatestMap<ContactId, Session>(limits.sessions);
   // Has at most the ids of `#peers`.
   readonly #beingAsked = new Set<ContactId>();
-  readonly #heard = new LatestMap<string, { readonly matureMs: number; readonly at: number }>(
-    limits.sessions,
-  );
+  /** The last word from each seat. So a keeper that restarts with another list leaves its old one at once. */
+  readonly #heard = new LatestMap<string, Seating & { readonly at: number }>(limits.sessions);
 
   constructor(deps: RivalsDeps, keeper: OwnKeeper) {
     this.#deps = deps;
@@ -104,7 +103,7 @@ export class Rivals {
 
   onSeating(other: Seating): void {
     const own = this.#keeper.seating;
-    this.#heard.set(keyOf(other), { matureMs: other.matureMs, at: this.#deps.options.runtime.now() });
+    this.#heard.set(other.seat, { ...other, at: this.#deps.options.runtime.now() });
     if (own.list.includes(other.seat)) this.#keeper.expectLease(other.maxLeaseMs);
     const hasSameList = isSameList(other.list, own.list);
     if (hasSameList && other.seat !== own.seat) return;
@@ -124,14 +123,10 @@ export class Rivals {
     const own = this.#keeper.seating;
     const heardSince = this.#deps.options.runtime.now() - HEARD_MS;
     const ages = list.map((seat) => {
-      const key = keyOf({ seat, list });
-      const heard = this.#heard.get(key);
-      return key === keyOf(own) ? own.matureMs : heard && heard.at > heardSince ? heard.matureMs : NEVER;
+      if (seat === own.seat && isSameList(list, own.list)) return own.matureMs;
+      const heard = this.#heard.get(seat);
+      return heard && heard.at > heardSince && isSameList(heard.list, list) ? heard.matureMs : NEVER;
     });
     return ages.sort((a, b) => (a > b ? -1 : 1))[majorityOf(list) - 1] as number;
   }
-}
-
-function keyOf({ seat, list }: Pick<Seating, 'seat' | 'list'>): string {
-  return [seat, ...list].join('\n');
 }
