@@ -141,7 +141,7 @@ export class Claiming {
     if (asksOwner === 'keeper')
       return askPledgedHost(contactIdOfBytes(id), this).then((answer) => pongOf(requestId, answer));
     const { keeper } = this;
-    if (keeper !== undefined && (!keeper.isSelf || this.#isOnThisMachine(asker)))
+    if (keeper !== undefined && (!keeper.isSelf || this.#isInTest(asker)))
       return {
         type: 'pong',
         requestId,
@@ -152,12 +152,13 @@ export class Claiming {
   }
 
   /**
-   * After a restart, a keeper with `'self'` gives out names at once, although other processes may still own them. That is
-   * good enough for tests only.
+   * After a restart, a node that is its own keeper gives out names at once, although other processes may still own them.
+   * That is good enough for tests only. So it serves others only on its machine, and never by default.
    */
-  #isOnThisMachine({ remote }: Session): boolean {
-    const isInMemory = this.#deps.self.contact.addresses.every(({ type }) => type === 'memory');
-    return isInMemory || isLoopback(hostOfEndpoint(remote));
+  #isInTest({ remote }: Session): boolean {
+    const { options, self } = this.#deps;
+    const isInMemory = self.contact.addresses.every(({ type }) => type === 'memory');
+    return options.keepers === 'self' && (isInMemory || isLoopback(hostOfEndpoint(remote)));
   }
 
   /** Called when a session opens, and when its peer announces a claimed contact. */
