@@ -7,6 +7,7 @@ import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { claimAt } from '../../support/owners.js';
 import { renamed } from '../../support/renamed.js';
 import { addressOf, KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
+import { unattested } from '../../support/unattested.js';
 
 const LEASE_MS = 5_000;
 const inGroup = (story: (group: SimulatedGroup) => Promise<void>) => () => new SimulatedGroup().run(story);
@@ -155,7 +156,7 @@ describe('a single process that is its own keeper', () => {
   it(
     'decides for the other nodes of a test',
     inGroup(async (group) => {
-      await group.start('first', [], { expect: 1 });
+      await group.start('first', [], { keepers: 'self' });
       for (const host of ['a', 'b']) await group.start(host, ['first']);
       const claims = [await claimAt(group, 'a'), await claimAt(group, 'b'), await claimAt(group, 'first')];
       expect(claims.map(({ contact }) => contact.data)).to.deep.equal(['a', 'a', 'a']);
@@ -163,10 +164,19 @@ describe('a single process that is its own keeper', () => {
   );
 
   it(
+    'decides for no other nodes by default, since its restart would give their names a second owner',
+    inGroup(async (group) => {
+      await group.start('first', [], { expect: 1 });
+      await group.start('other', ['first']);
+      await expectCode(claimAt(group, 'other'), 'ERR_NO_KEEPERS');
+    }),
+  );
+
+  it(
     'decides for no node of another machine',
     inGroup(async (group) => {
       const renamedOf = (host: string) => renamed(group.transportOf(host), 'wire');
-      const first = await group.start('first', [], { expect: 1, transport: renamedOf('first') });
+      const first = await group.start('first', [], { keepers: 'self', transport: renamedOf('first') });
       await group.start('other', [], { transport: renamedOf('other'), seeds: [first.contact] });
       await expectCode(claimAt(group, 'other'), 'ERR_NO_KEEPERS');
     }),
@@ -199,6 +209,18 @@ describe('a keeper', () => {
       expect(await statesOf(group.get('keeper-0'))).to.deep.equal(['ready', 'ready', 'young']);
       await group.runtime.sleep(500);
       expect([reasonsOf(node), conditionsOf(node)]).to.deep.equal([[], []]);
+    }),
+  );
+
+  it(
+    'is ready after maxLeaseMs also if its links come from another address than the one at which it listens',
+    inGroup(async (group) => {
+      for (const host of KEEPER_HOSTS) {
+        await group.start(host, [], { ...WITH_KEEPERS, transport: unattested(group.transportOf(host)) });
+        await group.runtime.sleep(100);
+      }
+      await group.runtime.sleep(LEASE_MS);
+      expect(group.all.flatMap(reasonsOf)).to.deep.equal([]);
     }),
   );
 

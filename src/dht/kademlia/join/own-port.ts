@@ -15,6 +15,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { PortReport } from '../../../base/wire/messages.js';
 import { UNDIALLED_MS } from '../../../net/session/idle-sessions.js';
 import type { RoundTrip } from '../../../net/session/round-trip.js';
+import type { Session } from '../../../net/session/session.js';
 import type { KademliaDeps } from '../deps.js';
 import type { Bootstrap } from './bootstrap.js';
 import type { Reachability } from './reachability.js';
@@ -30,6 +31,8 @@ export interface OwnPortDeps
 const ROUND_TRIPS_OF_CHECK = 8;
 
 export class OwnPort {
+  /** Whether a listening peer has ever connected to us, at whichever address. */
+  hasAccepted = false;
   readonly #deps: OwnPortDeps;
   #dialledAt = Number.NEGATIVE_INFINITY;
   #unreachedAt = Number.NEGATIVE_INFINITY;
@@ -69,8 +72,10 @@ export class OwnPort {
    * A peer that dials us as its seed does not say at which address, and need not dial again. So if we still need a
    * check, a visit asks the peer for it.
    */
-  onAccepted(peer: EncodedContact): void {
-    if (this.#needsCheck) this.#deps.client.visit(peer).catch(() => {});
+  onAccepted(session: Session): void {
+    const peer = session.peer as EncodedContact;
+    this.hasAccepted ||= peer.addresses.length > 0;
+    if (session.isAddressProved && this.#needsCheck) this.#deps.client.visit(peer).catch(() => {});
   }
 
   /** A peer has failed to connect to our address. */

@@ -110,8 +110,7 @@ export class Peers {
     else if (!session.isDialled) this.#offerToTable(session);
     this.#deps.joiners?.onHandshakeEnded(session);
     this.#deps.portChecks?.onSession(session);
-    if (!session.isDialled && session.isAddressProved)
-      this.#deps.ownPort?.onAccepted(session.peer as EncodedContact);
+    if (!session.isDialled) this.#deps.ownPort?.onAccepted(session);
   }
 
   /**

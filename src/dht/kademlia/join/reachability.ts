@@ -20,7 +20,7 @@ import type { OwnPort } from './own-port.js';
 
 export interface ReachabilityDeps
   extends Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> {
-  readonly ownPort: Pick<OwnPort, 'wasDialled'>;
+  readonly ownPort: Pick<OwnPort, 'wasDialled' | 'hasAccepted'>;
   readonly bootstrap: Pick<Bootstrap, 'updateState' | 'isSeedNode'>;
 }
 
@@ -63,7 +63,8 @@ export class Reachability {
 
   /** Why hosts cannot rely on this node as a keeper. */
   get whyUnchecked(): string | undefined {
-    return this.isUndiallable || (this.awaitsCheck && this.#deps.routing.size > 0)
+    const { routing, ownPort } = this.#deps;
+    return this.isUndiallable || (this.awaitsCheck && routing.size > 0 && !ownPort.hasAccepted)
       ? 'no peer can connect to this node so far: check the firewall and its advertised address'
       : undefined;
   }
