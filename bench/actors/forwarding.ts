@@ -35,7 +35,7 @@ export function forwarding({ released }: Parameters): Promise<Figure[]> {
 
 /** Makes a group of the two, in which the owner has all rooms, and is the only keeper. */
 async function startPair(owner: RoomProcess, front: RoomProcess) {
-  await front.call('join', { seeds: [await owner.call('join', { expect: 1 })] });
+  await front.call('join', { seeds: [await owner.call('join', { expect: 1, keepers: 'self' })] });
   const [ownerUrl, frontUrl] = [await owner.call('host'), await front.call('host')];
   await measure(ownerUrl, owner, ROOMS);
   return { ownerUrl, frontUrl };

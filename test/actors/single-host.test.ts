@@ -25,7 +25,7 @@ describe('a host without another node', () => {
 describe('a host whose seeds are a node that is its own keeper, and one that is none', () => {
   it('starts actors', () =>
     new SimulatedGroup().run(async (group) => {
-      await group.start('one', [], { expect: 1 });
+      await group.start('one', [], { keepers: 'self' });
       await group.start('two', ['one']);
       await group.start('three', ['one', 'two']);
       expect(await ownerAt(hostAt(group, 'three', []))).to.equal('three');

@@ -1,6 +1,7 @@
 // @slow
 
 import { expect } from 'chai';
+import { ActorKeeper } from '../support/actor-keeper.js';
 import { built, Command, run } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
 import { needs, skip, suiteNeeds } from '../support/needs.js';
@@ -12,6 +13,7 @@ const STUBBORN = 'trap "" TERM; sleep 600 & echo started; wait';
 
 describe('disgover claim', () => {
   let target: string[];
+  let keeper: ActorKeeper;
   const start = (script: string, ...flags: string[]) =>
     new Command(['claim', ...target, ...flags, '--', 'sh', '-c', script, 'sh', '--json', '--help']);
   const tryOnce = () => run('claim', ...target, '--no-wait', '--', 'true');
@@ -19,16 +21,12 @@ describe('disgover claim', () => {
   suiteNeeds('sleep');
   before(built);
   beforeEach(async () => {
-    // A node that is the whole group is its own keeper, and grants a lease that outlasts the pauses of a busy machine.
-    target = [
-      'job',
-      '--lease',
-      '2m',
-      '--seed',
-      (await startNodeQuickly('--no-cluster', '--expect', '1')).address,
-    ];
+    keeper = new ActorKeeper();
+    // The lease outlasts the pauses of a busy machine.
+    target = ['job', '--lease', '2m', '--seed', await keeper.address()];
   });
   afterEach(endAll);
+  afterEach(() => keeper.close());
 
   it('passes on arguments and the exit code, stops leftover children, and releases the name', async () => {
     const { ended } = start('sleep 600 & echo "$@"; exit 3');

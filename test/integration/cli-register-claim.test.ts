@@ -1,15 +1,20 @@
 import { expect } from 'chai';
+import { ActorKeeper } from '../support/actor-keeper.js';
 import { built } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
 import { endAll, runQuickly, startNodeQuickly, startQuickly } from '../support/quick-command.js';
 
 describe('disgover register --claim and find --watch', () => {
+  let keeper: ActorKeeper;
   before(built);
+  beforeEach(() => {
+    keeper = new ActorKeeper();
+  });
   afterEach(endAll);
+  afterEach(() => keeper.close());
 
   it('give a name to the first command, and show its owner to the others', async () => {
-    const { address } = await startNodeQuickly('--no-cluster', '--expect', '1', '--replicas', '3');
-    const target = ['--name', 'cart', '--seed', address, '--replicas', '3'];
+    const target = ['--name', 'cart', '--seed', await keeper.address()];
     const owner = startQuickly('register', '--claim', ...target, '--data', '"first"');
     expect(await owner.firstLine).to.match(/^claimed .*cart/);
     const loser = await runQuickly('register', '--claim', ...target, '--data', '"second"', '--json');
@@ -24,7 +29,7 @@ describe('disgover register --claim and find --watch', () => {
   });
 
   it('let a command with --wait follow the owner, or time out', async () => {
-    const { address } = await startNodeQuickly('--no-cluster', '--expect', '1');
+    const address = await keeper.address();
     const claim = ['register', '--claim', '--wait', '--name', 'cart', '--seed', address, '--json'];
     const owner = startQuickly(...claim);
     await owner.firstLine;

@@ -12,11 +12,16 @@ export class ActorKeeper {
   #port: Promise<number> | undefined;
   #node: Promise<Disgover> | undefined;
 
-  /** The options with which a node uses this keeper. The first call starts it. */
+  /** The options with which a node uses this keeper. */
   async options(): Promise<Pick<DisgoverOptions, 'keepers' | 'maxLeaseMs'>> {
+    return { keepers: [await this.address()], maxLeaseMs: MAX_LEASE_MS };
+  }
+
+  /** The first call starts the keeper. */
+  async address(): Promise<string> {
     this.#node ??= this.#start();
     await this.#node;
-    return { keepers: [`tcp://127.0.0.1:${await this.#port}`], maxLeaseMs: MAX_LEASE_MS };
+    return `tcp://127.0.0.1:${await this.#port}`;
   }
 
   /** Makes the keeper forget all pledges. */
