@@ -69,6 +69,9 @@ describe('three agents that are keepers', () => {
     await second.command.ended;
     const waiting = new Command(['claim', 'other', ...JOB], environment);
     await waiting.errorLine(new RegExp(`^keeper ${addresses[1]} is missing`));
+    const doctor = await new Command(['doctor'], environment).ended;
+    expect(doctor.code).to.equal(78);
+    expect(doctor.stderr).to.include('no majority of the keepers');
 
     first.command.signal('SIGTERM');
     const { stderr } = await first.command.ended;

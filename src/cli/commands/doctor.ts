@@ -35,15 +35,16 @@ type Flags = NodeFlags & AgentFlags;
 
 const NOTES = `
 Asks the agent how it has joined. With flags of disgover node, or with
-DISGOVER_SEEDS, the command tries to join by itself. It does not listen and
-registers nothing, so it can run beside the node.
+DISGOVER_SEEDS or DISGOVER_KEEPERS, the command tries to join by itself. It does
+not listen and registers nothing, so it can run beside the node.
 
 It reads each source, asks each seed, and prints the results and what to do.
 It also shows which keepers are ready, young, missing or in conflict.
 Exits with 0 if a seed accepts the node, or if a healthy agent has no other node
 to join; 77 if all seeds that fail refuse it, or if it waits for admission by a
 control plane, or for another process with its key; 76 if the seeds speak another
-protocol; 69 if none responds, or if the agent cannot write its data.
+protocol; 69 if none responds, or if the agent cannot write its data; 78 if there
+are keepers, but no majority of them responds.
 `;
 
 const PAUSE_MS = 50;
@@ -57,7 +58,7 @@ export function define(command: Command, context: Context): void {
     )
     .addHelpText('after', NOTES)
     .action(async ({ cluster: _, ...flags }: Flags) => {
-      const report = asksNetwork(flags)
+      const report = asksNetwork(flags, environmentOfDoctor())
         ? await reportOfNode(withKeepers(flags), context)
         : await askAgent(flags, context, reportOfAgent);
       output.result(report, linesOf);
@@ -69,7 +70,17 @@ export function define(command: Command, context: Context): void {
       if (report.state !== 'joined' && !isLoneAgent(report)) throw seedsRefused(report);
       if (report.health?.status === 'read-only')
         throw new DisgoverError('STORAGE_UNAVAILABLE', 'the agent refuses writes');
+      const { keepers = [] } = report;
+      const missing = keepers.filter(({ state }) => state === 'missing').length;
+      if (missing > 0 && 2 * missing >= keepers.length)
+        throw new DisgoverError('NO_KEEPERS', 'no majority of the keepers responds, so no name has an owner');
     });
+}
+
+/** Keepers are seeds, too. */
+function environmentOfDoctor() {
+  const { DISGOVER_AGENT, DISGOVER_SEEDS = '', DISGOVER_KEEPERS = '' } = process.env;
+  return { DISGOVER_AGENT, DISGOVER_SEEDS: `${DISGOVER_SEEDS},${DISGOVER_KEEPERS}` };
 }
 
 type ControlState = Pick<Control, 'state' | 'cluster' | 'cause'>;
