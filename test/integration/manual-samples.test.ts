@@ -200,7 +200,7 @@ describe('the documents', () => {
 
   it('have a first host of actors that runs alone @slow', async () => {
     const program = `
-      process.env = { PORT: '${await freePort()}', NODE_PORT: '0' };
+      process.env = { PORT: '${await freePort()}', NODE_PORT: '${await freePort()}' };
       const load = async () => ['saved'];
       ${sample('actors-host')}
       ${sample('actors-attach')}
