@@ -9,6 +9,8 @@ const MISPLACED_OPTIONS = {
   ttl: 'pass it as an option, in milliseconds: register(contact, { ttlMs })',
   ttlMs: 'pass it as an option: register(contact, { ttlMs })',
   leaseMs: 'pass it as an option: claim(contact, { leaseMs })',
+  wait: 'pass it as an option: claim(contact, { wait })',
+  timeoutMs: 'pass it as an option, after the contact',
   check: 'only an agent runs checks: register(contact, { check }) of AgentClient',
   checks: 'only an agent runs checks: register(contact, { checks }) of AgentClient',
   standby: 'only an agent keeps standbys: register(contact, { standby }) of AgentClient',

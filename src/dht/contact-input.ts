@@ -12,7 +12,8 @@ export const descriptorsOf = Object.getOwnPropertyDescriptors;
 export function checkObject(contact: unknown): GivenContact {
   if (typeof contact === 'object' && contact !== null && !Array.isArray(contact))
     return contact as GivenContact;
-  throw new DisgoverError('BAD_CONTACT', `expected object, got ${typeName(contact)}`);
+  const advice = typeof contact === 'string' ? ': pass a name as { name }' : '';
+  throw new DisgoverError('BAD_CONTACT', `expected object, got ${typeName(contact)}${advice}`);
 }
 
 /**

@@ -1,5 +1,6 @@
 // How nodes find their keepers, and what they say if they cannot.
 
+import { inspect } from 'node:util';
 import { expect } from 'chai';
 import { actors } from '../../../src/actors/index.js';
 import type { Disgover, DisgoverOptions } from '../../../src/index.js';
@@ -194,6 +195,7 @@ describe('a single process that is its own keeper', () => {
         'has met another keeper',
       );
       expect(conditionsOf(node)).to.include('keeperConflict');
+      expect(await node.keepers()).to.deep.equal([]);
     }),
   );
 });
@@ -323,6 +325,48 @@ describe('a host', () => {
         .and.include('keeper-2:1 has not run for maxLeaseMs');
     }),
   );
+
+  it(
+    'is told that a running host has registered the name for which it waits',
+    withKeepers(async (group) => {
+      await group.get('keeper-0').register({ name: 'job' });
+      const host = await group.start('host', [], WITH_KEEPERS);
+      const claim = host.claim({ name: 'job' }, { wait: true, timeoutMs: 3_000 });
+      expect((await expectCode(claim, 'ERR_CLAIM_UNDECIDED')).message).to.include('from register');
+    }),
+  );
+
+  it(
+    'is told that the keepers are of another group',
+    withKeepers(async (group) => {
+      await group.start('host', [], { ...WITH_KEEPERS, group: 'blue' });
+      const claim = claimAt(group, 'host', { timeoutMs: 3_000 });
+      expect((await expectCode(claim, 'ERR_CLAIM_UNDECIDED')).message).to.include('GROUP_MISMATCH');
+    }),
+  );
+
+  it(
+    'is told that there are no keepers if each node lists only the others',
+    inGroup(async (group) => {
+      const others = (host: string) => KEEPER_HOSTS.filter((other) => other !== host).map(addressOf);
+      await Promise.all(KEEPER_HOSTS.map((host) => group.start(host, [], { keepers: others(host) })));
+      await expectCode(claimAt(group, 'keeper-0'), 'ERR_NO_KEEPERS');
+    }),
+  );
+
+  for (const [contact, code] of [
+    [{}, 'ERR_BAD_CONTACT'],
+    [{ id: undefined }, 'ERR_BAD_CONTACT'],
+    [{ data: { name: 'job' } }, 'ERR_BAD_CONTACT'],
+    [{ name: 'job', wait: true }, 'ERR_OPTION_IN_CONTACT'],
+    [{ name: 'job', timeoutMs: 1_000 }, 'ERR_OPTION_IN_CONTACT'],
+  ] as const)
+    it(
+      `cannot claim ${inspect(contact)}`,
+      withKeepers(async (group) => {
+        await expectCode(group.get('keeper-0').claim(contact as never), code);
+      }),
+    );
 
   it(
     'is told that a silent process still has the name',

@@ -110,6 +110,7 @@ export class Claiming {
 
   async askKeepers(): Promise<readonly KeeperStatus[]> {
     const { alarms, elapsed } = this.#deps;
+    if (this.seats.endOfSelf !== undefined) return [];
     const askedAt = elapsed.now();
     await Promise.race([this.#survey.askAll(), alarms.sleep(ASK_MS)]);
     // Seeds that are no keepers are nothing to report.
@@ -173,7 +174,7 @@ export class Claiming {
     const warning = noKeepersError(`this node was its own keeper, and has met ${other} (${peer?.id})`);
     const hasClaimed = this.claims.size > 0 || this.ownerships.size > 0;
     this.keeper = undefined;
-    this.claims.refuseAll(warning);
+    this.seats.endOfSelf = warning;
     this.ownerships.endAll('noPledges');
     for (const seat of this.seats.current) this.seats.onNoKeeper(seat, 'stranger');
     if (hasClaimed)

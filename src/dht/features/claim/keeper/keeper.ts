@@ -85,7 +85,7 @@ export class Keeper {
 
   get #whyStarting(): string | undefined {
     const ms = this.#youth.msSinceEarlierLeases;
-    if (ms < 0) return `it has run for maxLeaseMs: ${this.#deps.options.maxLeaseMs}`;
+    if (ms < 0) return `it has run for the keepers' longest maxLeaseMs: ${this.#youth.longestLeaseMs}`;
     this.#hasGotBooks ||= ms >= MAX_FILLING_MS || !this.ledger.isFilling;
     return this.#hasGotBooks ? undefined : 'the owners have sent it their names';
   }
@@ -129,8 +129,7 @@ export class Keeper {
       key: conflict.givesWay ? 'gives way' : 'goes on',
       warning: new DisgoverError('KEEPER_CONFLICT', why),
       lasts: () => this.isAlert,
-      // An ordinary change of the list passes through a conflict that stops no deploy.
-      isLoud: conflict.stopsDeploy,
+      isLoud: true,
     });
   }
 }

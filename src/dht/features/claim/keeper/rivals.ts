@@ -15,7 +15,7 @@ import type { RpcClient } from '../../../../net/rpc/client.js';
 import type { Session } from '../../../../net/session/session.js';
 import type { ResolvedOptions } from '../../../options.js';
 import { majorityOf, NEVER } from '../rules.js';
-import { isSameList, textOfSeat } from '../seats/seat-names.js';
+import { isSameList, isSeatOfSelf, textOfSeat } from '../seats/seat-names.js';
 import { LOOK_MS } from './youth.js';
 
 export interface RivalsDeps {
@@ -85,7 +85,7 @@ export class Rivals {
       const [{ seating }, session] = await (known.endedBy
         ? client.askSeating(peer)
         : client.askSeatingOver(known));
-      if (seating !== undefined) this.onSeating(seating);
+      if (seating !== undefined) this.onSeating(seating, peer);
       else if (session.knowsKeepers) this.#peers.delete(peer.id);
       else this.#onOldNode(peer);
     } catch {
@@ -101,7 +101,7 @@ export class Rivals {
     this.#keeper.onConflict({ why, givesWay: true, stopsDeploy: true });
   }
 
-  onSeating(other: Seating): void {
+  onSeating(other: Seating, peer: EncodedContact): void {
     const own = this.#keeper.seating;
     this.#heard.set(other.seat, { ...other, at: this.#deps.options.runtime.now() });
     if (own.list.includes(other.seat)) this.#keeper.expectLease(other.maxLeaseMs);
@@ -112,9 +112,12 @@ export class Rivals {
       : [this.#ageOf(own.list), this.#ageOf(other.list)];
     // If both have a majority, the younger gives way, and so does each of two that are of age.
     const givesWay = ours > NEVER && theirs + HEARD_MS >= Math.min(ours, 0);
+    const difference = isSeatOfSelf(other.seat)
+      ? `the node at ${placeTextOf(peer)} is its own keeper`
+      : `the keeper ${textOfSeat(other.seat)} has the list ${other.list.map(textOfSeat).join(', ')}`;
     const why = hasSameList
       ? `another process has the seat ${textOfSeat(own.seat)} too: give each seat to one process`
-      : `the keeper ${textOfSeat(other.seat)} has the list ${other.list.map(textOfSeat).join(', ')}: give all keepers the same list`;
+      : `${difference}: give all keepers the same list`;
     this.#keeper.onConflict({ why, givesWay, stopsDeploy: false });
   }
 

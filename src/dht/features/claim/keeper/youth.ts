@@ -11,13 +11,13 @@ export class Youth {
   readonly #now: () => number;
   readonly #startedAt: number;
   /** An earlier process in this seat may have pledged a lease of this length. */
-  #longestLeaseMs: number;
+  longestLeaseMs: number;
   #matureAt: number;
 
   constructor(now: () => number, longestLeaseMs: number) {
     this.#now = now;
     this.#startedAt = now();
-    this.#longestLeaseMs = longestLeaseMs;
+    this.longestLeaseMs = longestLeaseMs;
     this.#matureAt = longestLeaseMs > 0 ? this.#startedAt + longestLeaseMs : Number.NEGATIVE_INFINITY;
   }
 
@@ -28,19 +28,19 @@ export class Youth {
 
   /** How long ago the last lease of an earlier process has ended. Negative before that, whatever a conflict adds. */
   get msSinceEarlierLeases(): number {
-    return this.#now() - this.#startedAt - this.#longestLeaseMs;
+    return this.#now() - this.#startedAt - this.longestLeaseMs;
   }
 
   /** A fellow has a larger `maxLeaseMs`, or a host renews a longer lease. */
   expectLease(leaseMs: number): void {
     const ms = Math.min(leaseMs, limits.claimLeaseMostMs);
-    if (ms <= this.#longestLeaseMs || this.#now() >= this.#startedAt + ms) return;
-    this.#longestLeaseMs = ms;
+    if (ms <= this.longestLeaseMs || this.#now() >= this.#startedAt + ms) return;
+    this.longestLeaseMs = ms;
     this.#matureAt = Math.max(this.#matureAt, this.#startedAt + ms);
   }
 
   /** Begins the youth anew from the next look on, since the cause may last until then. */
   restart(): void {
-    this.#matureAt = Math.max(this.#matureAt, this.#now() + 2 * LOOK_MS + this.#longestLeaseMs);
+    this.#matureAt = Math.max(this.#matureAt, this.#now() + 2 * LOOK_MS + this.longestLeaseMs);
   }
 }

@@ -6,6 +6,8 @@
 // Invariant: a receipt counts for the seat and list whose digest its request has carried, and a process accepts only one
 // digest. So neither a mistyped list nor two addresses of one machine can make a second majority.
 
+import { DisgoverError } from '../../../../base/errors.js';
+import { evidenceOf } from '../../../../base/evidence.js';
 import { limits } from '../../../../base/limits.js';
 import { addressesOf } from '../../../../base/wire/addresses.js';
 import type { Seating } from '../../../../base/wire/messages.js';
@@ -18,8 +20,9 @@ import { digestOf, isSameList, seatNameOf, targetOfSeat } from './seat-names.js'
  * - `keeper`: the seat's keeper.
  * - `alias`: the keeper of another seat.
  * - `stranger`: a node that is no keeper. `old`: a node of 0.9.0, which cannot be one.
+ * - `refusing`: another process, which has not said whether it is a keeper.
  */
-export type Finding = 'unasked' | 'keeper' | 'alias' | 'stranger' | 'old' | 'silent';
+export type Finding = 'unasked' | 'keeper' | 'alias' | 'stranger' | 'old' | 'refusing' | 'silent';
 
 export class Seat {
   readonly name: string;
@@ -30,6 +33,8 @@ export class Seat {
   isOwn = false;
   finding: Finding = 'unasked';
   foundAt = NEVER;
+  /** Why the process at the address has last refused this node. */
+  refusal = '';
   // These three are the keeper's own word.
   matureAt = Number.POSITIVE_INFINITY;
   maxLeaseMs = Number.POSITIVE_INFINITY;
@@ -58,6 +63,8 @@ export class Seats {
   current: readonly Seat[];
   /** Called after each request, and after `current` has changed. */
   onChange: (() => void) | undefined;
+  /** Set once a node that was its own keeper has given that up. All its claims then fail with this error. */
+  endOfSelf: DisgoverError | undefined;
   readonly #policy: Pick<DialPolicy, 'trust'>;
   readonly #now: () => number;
 
@@ -114,6 +121,13 @@ export class Seats {
   /** A request has not reached the seat's keeper. */
   onNoKeeper(seat: Seat, finding: 'stranger' | 'old' | 'silent'): void {
     this.#record(seat, finding);
+  }
+
+  onFailure(seat: Seat, error: unknown): void {
+    const isRefusal =
+      error instanceof DisgoverError && (evidenceOf(error) === 'rejects' || error.fault === 'GROUP_MISMATCH');
+    if (isRefusal) seat.refusal = error.message;
+    this.#record(seat, isRefusal ? 'refusing' : 'silent');
   }
 
   onResponse(seat: Seat, { matureMs, maxLeaseMs, isInConflict }: Omit<Seating, keyof Post>): void {

@@ -6,7 +6,7 @@ import { NEVER } from '../rules.js';
 import { textOfSeat } from './seat-names.js';
 import type { Finding, Seat, Seats } from './seats.js';
 
-const WHY_MISSING: Readonly<Record<Exclude<Finding, 'keeper'>, string>> = {
+const WHY_MISSING: Readonly<Record<Exclude<Finding, 'keeper' | 'refusing'>, string>> = {
   unasked: 'has not responded yet',
   silent: 'does not respond',
   alias: 'leads to the keeper of another seat',
@@ -18,6 +18,8 @@ const WHY_MISSING: Readonly<Record<Exclude<Finding, 'keeper'>, string>> = {
 export function statusOf(seat: Seat, now: number, askedAt = NEVER): KeeperStatus {
   const status = { address: textOfSeat(seat.name), isOwn: seat.isOwn };
   const finding = seat.isOwn || seat.foundAt >= askedAt ? seat.finding : 'silent';
+  if (finding === 'refusing')
+    return { ...status, state: 'missing', why: `refuses this node: ${seat.refusal}` };
   if (finding !== 'keeper') return { ...status, state: 'missing', why: WHY_MISSING[finding] };
   if (seat.isInConflict) return { ...status, state: 'conflict', why: 'gives out no new names: see its log' };
   if (now < seat.matureAt) return { ...status, state: 'young', why: 'has not run for maxLeaseMs yet' };
@@ -33,6 +35,7 @@ export function whyTooFew({ current }: Seats, now: number): string {
 
 /** Set if no claim with this lease can win until the operator has changed something. */
 export function errorOfSetup(seats: Seats, leaseMs: number): DisgoverError | undefined {
+  if (seats.endOfSelf !== undefined) return seats.endOfSelf;
   if (seats.areAllStrangers) {
     const isOld = seats.current.some(({ finding }) => finding === 'old');
     const addresses = seats.current.map(({ name }) => textOfSeat(name)).join(', ');

@@ -9,6 +9,7 @@ import type { Reporter } from '../../../../base/conditions.js';
 import { DisgoverError } from '../../../../base/errors.js';
 import type { Alarm, Alarms } from '../../../../base/runtime/alarms.js';
 import type { ElapsedClock } from '../../../../base/runtime/elapsed-clock.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { RpcClient } from '../../../../net/rpc/client.js';
 import type { ResolvedOptions } from '../../../options.js';
 import type { Keeper } from '../keeper/keeper.js';
@@ -119,9 +120,10 @@ export class Survey {
       const [{ seating }, session] = await this.#deps.client.askSeating(seat.target, how);
       if (seating === undefined) seats.onNoKeeper(seat, session.knowsKeepers ? 'stranger' : 'old');
       else seats.onSeating(seat, seating);
-      if (seating !== undefined) this.#owner.keeper?.rivals.onSeating(seating);
+      if (seating !== undefined)
+        this.#owner.keeper?.rivals.onSeating(seating, session.peer as EncodedContact);
     } catch (error) {
-      if (!isSelfConnect(error)) seats.onNoKeeper(seat, 'silent');
+      if (!isSelfConnect(error)) seats.onFailure(seat, error);
       else if (this.#owner.isSeatless && seats.given.includes(seat)) this.#owner.sit(seat);
       else seats.onNoKeeper(seat, this.#owner.keeper === undefined ? 'stranger' : 'silent');
     }
@@ -130,7 +132,8 @@ export class Survey {
 
   /** Dials twice at once, because a balancer that takes turns could otherwise lead each process to itself. */
   async #checkOwn(seat: Seat): Promise<void> {
-    const keeper = this.#owner.keeper as Keeper;
+    const { keeper } = this.#owner;
+    if (keeper === undefined) return;
     this.#owner.seats.onResponse(seat, keeper.seating);
     if (keeper.isSelf) return;
     const dial = () => this.#deps.client.dialOwnSeat(seat.target).then((other) => keeper.onDisplaced(other));
