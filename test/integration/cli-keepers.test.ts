@@ -99,6 +99,11 @@ describe('a command that claims', () => {
       expect((await runQuickly(...claim())).stderr).to.match(/^BAD_OPTION: .* --keeper tcp:/);
       expect((await runQuickly('doctor', '--seed', address)).stdout).not.to.include('keeper');
     });
+
+  it('gets no name from a process that is its own keeper by default, whose restart would give it a second owner', async () => {
+    const { address } = await startNodeQuickly('--no-cluster', '--expect', '1');
+    expect(await run('claim', 'job', '--seed', address, ...JOB)).to.include({ code: 78, stdout: '' });
+  });
 });
 
 describe('the setting keepers', () => {

@@ -157,19 +157,10 @@ describe('a single process that is its own keeper', () => {
   it(
     'decides for the other nodes of a test',
     inGroup(async (group) => {
-      await group.start('first', [], { keepers: 'self' });
+      await group.start('first', [], { expect: 1 });
       for (const host of ['a', 'b']) await group.start(host, ['first']);
       const claims = [await claimAt(group, 'a'), await claimAt(group, 'b'), await claimAt(group, 'first')];
       expect(claims.map(({ contact }) => contact.data)).to.deep.equal(['a', 'a', 'a']);
-    }),
-  );
-
-  it(
-    'decides for no other nodes by default, since its restart would give their names a second owner',
-    inGroup(async (group) => {
-      await group.start('first', [], { expect: 1 });
-      await group.start('other', ['first']);
-      await expectCode(claimAt(group, 'other'), 'ERR_NO_KEEPERS');
     }),
   );
 

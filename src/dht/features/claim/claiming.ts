@@ -39,6 +39,9 @@ const MAX_GUESSES = 16;
 /** The longest wait of `node.keepers()`, so that a dead keeper does not hold up a page or a scrape. */
 const ASK_MS = 2_000;
 
+/** The open nodes of this process that use keepers, by id. */
+const claimantsOfProcess = new Map<ContactId, Claiming>();
+
 export class Claiming {
   readonly seats: Seats;
   /** Set while this node has a seat. */
@@ -61,6 +64,7 @@ export class Claiming {
       ? [[seatNameOfSelf(self.contact.id), self.contact]]
       : given.map((target) => [seatNameOf(target), target]);
     this.#deps = deps;
+    claimantsOfProcess.set(self.contact.id, this);
     this.seats = new Seats(new Map(targets), dialPolicy, () => elapsed.now());
     this.#survey = new Survey(deps, this);
     this.books = new Books(deps, this);
@@ -154,12 +158,13 @@ export class Claiming {
 
   /**
    * After a restart, a node that is its own keeper gives out names at once, although other processes may still own them.
-   * That is good enough for tests only. So it serves others only on its machine, and never by default.
+   * That is good enough for tests only. So it serves others only on its machine, and by default only in its process.
    */
-  #isInTest({ remote }: Session): boolean {
+  #isInTest({ remote, peer }: Session): boolean {
     const { options, self } = this.#deps;
+    if (options.keepers !== 'self' && !claimantsOfProcess.has((peer as EncodedContact).id)) return false;
     const isInMemory = self.contact.addresses.every(({ type }) => type === 'memory');
-    return options.keepers === 'self' && (isInMemory || isLoopback(hostOfEndpoint(remote)));
+    return isInMemory || isLoopback(hostOfEndpoint(remote));
   }
 
   /** Called when a session opens, and when its peer announces a claimed contact. */
@@ -189,6 +194,8 @@ export class Claiming {
   }
 
   close(reason: DisgoverError): void {
+    const { id } = this.#deps.self.contact;
+    if (claimantsOfProcess.get(id) === this) claimantsOfProcess.delete(id);
     this.ownerships.close(reason);
     this.books.close();
   }
