@@ -9,7 +9,7 @@
 
 import { type Actors, actors } from '../../../src/actors/index.js';
 import { type Finding, Reachability } from '../../../src/actors/reachability/reachability.js';
-import { type Contact, type Disgover, idOf } from '../../../src/index.js';
+import { type Contact, type Disgover, type DisgoverError, idOf } from '../../../src/index.js';
 import type { SimulatedProcess } from '../../../src/testing/index.js';
 import { type Choose, chooser } from '../../support/choose.js';
 import { WITH_KEEPERS } from '../../support/simulated-group.js';
@@ -150,9 +150,12 @@ export class ActorScene extends Scene<ActorHistory, Host> {
         if (!this.send(host, owner, reached.contact)) return;
         host = owner;
       } catch (error) {
+        // A call that waits for a friend at a paused host can outlast a stop of its own actor.
+        const hasHadItsTime =
+          this.runtime.now() - calledAt >= GRACE_MS && (error as DisgoverError).code === 'ERR_CLAIM_LOST';
         if (host.state !== 'closed' && host.state !== 'killed')
           return this.check(
-            error === FAILED_START || (mayFail() && calledAt < host.troubledUntil),
+            error === FAILED_START || (mayFail() && (hasHadItsTime || calledAt < host.troubledUntil)),
             'a call fails',
             `${name} at ${host.address}: ${error}`,
           );
