@@ -77,5 +77,9 @@ export function claimAt(
 export function throwUnlessOwned({ isMine, contact, lost }: ClaimResult): void {
   const what = idText(contact.id);
   if (!isMine) throw new DisgoverError('HOSTED_ELSEWHERE', `a live host has ${what}`);
-  if (lost.aborted) throw new DisgoverError('SUPERSEDED', `${what} is lost: ${detailOf(lost.reason)}`);
+  if (lost.aborted)
+    throw new DisgoverError(
+      'SUPERSEDED',
+      `${what} is lost: ${detailOf(lost.reason).replace('leaseMs', '--lease')}`,
+    );
 }

@@ -328,6 +328,28 @@ describe('a host', () => {
   );
 
   it(
+    'is told that a running process owns the name for which it waits',
+    withKeepers(async (group) => {
+      await claimAt(group, 'keeper-0');
+      const claim = claimAt(group, 'keeper-1', { wait: true, timeoutMs: 3_000 });
+      expect((await expectCode(claim, 'ERR_CLAIM_UNDECIDED')).message).to.include(
+        'a running process owns it',
+      );
+    }),
+  );
+
+  it(
+    'does not blame the lists when it has just been cut off',
+    withKeepers(async (group) => {
+      const host = await group.start('host', [], WITH_KEEPERS);
+      await host.keepers();
+      group.cutOff('host');
+      const claim = claimAt(group, 'host', { timeoutMs: 2_200 });
+      expect((await expectCode(claim, 'ERR_CLAIM_UNDECIDED')).message).to.include('not respond');
+    }),
+  );
+
+  it(
     'is told that the keepers are of another group',
     withKeepers(async (group) => {
       await group.start('host', [], { ...WITH_KEEPERS, group: 'blue' });

@@ -3,7 +3,7 @@
 import { DisgoverError } from '../../../../base/errors.js';
 import { type KeeperStatus, noKeepersError } from '../../../../base/keepers.js';
 import { NEVER } from '../rules.js';
-import { textOfSeat } from './seat-names.js';
+import { isSameList, textOfSeat } from './seat-names.js';
 import type { Finding, Seat, Seats } from './seats.js';
 
 const WHY_MISSING: Readonly<Record<Exclude<Finding, 'keeper' | 'refusing'>, string>> = {
@@ -30,7 +30,8 @@ export function statusOf(seat: Seat, now: number, askedAt = NEVER): KeeperStatus
 export function whyTooFew({ current }: Seats, now: number): string {
   const others = current.map((seat) => statusOf(seat, now)).filter(({ state }) => state !== 'ready');
   const causes = others.map(({ address, why }) => `${address} ${why}`);
-  return `too few keepers count: ${causes.join('; ') || 'their lists differ'}`;
+  const haveOneList = current.every(({ post }) => isSameList(post.list, (current[0] as Seat).post.list));
+  return `too few keepers count: ${causes.join('; ') || (haveOneList ? 'they do not respond in time' : 'their lists differ')}`;
 }
 
 /** Set if no claim with this lease can win until the operator has changed something. */
