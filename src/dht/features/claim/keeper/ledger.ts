@@ -46,7 +46,7 @@ interface KeptBook {
   overdueAt: number;
 }
 
-/** With the default `heldBytes`. A name takes about 130 bytes. */
+/** With the default `heldBytes`. A name takes about 90 bytes. */
 const MAX_NAMES = 250_000;
 const MAX_BOOKS = 10_000;
 /** The parts of those limits that one peer may use, so that it leaves room for other owners. */
