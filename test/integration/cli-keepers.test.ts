@@ -4,6 +4,8 @@
 import { existsSync } from 'node:fs';
 import { expect } from 'chai';
 import { AgentClient } from '../../src/client/index.js';
+import { Disgover } from '../../src/index.js';
+import { tcp } from '../../transports/tcp/index.js';
 import { built, Command, run } from '../support/command.js';
 import { withDataFolder } from '../support/data-folder.js';
 import { freePort } from '../support/free-port.js';
@@ -100,9 +102,22 @@ describe('a command that claims', () => {
       expect((await runQuickly('doctor', '--seed', address)).stdout).not.to.include('keeper');
     });
 
-  it('gets no name from a process that is its own keeper by default, whose restart would give it a second owner', async () => {
-    const { address } = await startNodeQuickly('--no-cluster', '--expect', '1');
+  it('gets no name from a node that is its own keeper by default, if a restart at its port could give the name again', async () => {
+    const { address } = await startNodeQuickly(
+      '--no-cluster',
+      '--expect',
+      '1',
+      '--listen',
+      await freeAddress(),
+    );
     expect(await run('claim', 'job', '--seed', address, ...JOB)).to.include({ code: 78, stdout: '' });
+  });
+
+  it('gets a name from such a node on a random port', async () => {
+    const node = await Disgover.start({ transport: tcp(), expect: 1 });
+    const seed = `tcp://127.0.0.1:${(node.contact.transport as { port: number }).port}`;
+    const ended = await run('claim', 'job', '--seed', seed, ...JOB).finally(() => node.close());
+    expect(ended).to.include({ code: 0, stdout: 'ran\n' });
   });
 });
 

@@ -23,6 +23,10 @@ export class TcpTransport extends SocketTransport<SocketOptions> {
   #server: Server | undefined;
   #listening: Promise<void> | undefined;
 
+  get hasRandomPort(): boolean {
+    return this.options.port === 0;
+  }
+
   protected async accept(onLink: (link: Link) => void): Promise<TransportInfo> {
     const { tls, advertise } = this.options;
     const acceptor = tls && this.#acceptorOf(tls, onLink);

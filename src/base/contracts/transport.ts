@@ -57,6 +57,9 @@ export interface Transport {
   /** Only for simulated networks: true once the node's host has crashed. */
   readonly hasCrashed?: boolean;
 
+  /** True if the system chooses the port, so that a restarted node has another address. */
+  readonly hasRandomPort?: boolean;
+
   /** The certificates in use. If it is set after `listen`, the node keeps reading it, and warns before one expires. */
   readonly certificates?: readonly CertificateEnd[] | undefined;
 

@@ -16,6 +16,7 @@ import type { Ping, Pong } from '../../../base/wire/messages.js';
 import type { RpcClient } from '../../../net/rpc/client.js';
 import type { DialPolicy, DialTarget } from '../../../net/session/dial-policy.js';
 import type { Session } from '../../../net/session/session.js';
+import type { ResolvedOptions } from '../../options.js';
 import { askPledgedHost, OwnerQuestions, pongOf } from './ask-owner.js';
 import { Claims, type ClaimsDeps } from './claims.js';
 import { Keeper, type KeeperDeps } from './keeper/keeper.js';
@@ -30,6 +31,7 @@ import { Survey, type SurveyDeps } from './seats/survey.js';
 export type ClaimingDeps = ClaimsDeps &
   KeeperDeps &
   SurveyDeps & {
+    readonly options: Pick<ResolvedOptions, 'transports'>;
     readonly dialPolicy: Pick<DialPolicy, 'trust'>;
     readonly client: Pick<RpcClient, 'askOwner'>;
   };
@@ -38,9 +40,6 @@ export type ClaimingDeps = ClaimsDeps &
 const MAX_GUESSES = 16;
 /** The longest wait of `node.keepers()`, so that a dead keeper does not hold up a page or a scrape. */
 const ASK_MS = 2_000;
-
-/** The open nodes of this process that use keepers, by id. */
-const claimantsOfProcess = new Map<ContactId, Claiming>();
 
 export class Claiming {
   readonly seats: Seats;
@@ -64,7 +63,6 @@ export class Claiming {
       ? [[seatNameOfSelf(self.contact.id), self.contact]]
       : given.map((target) => [seatNameOf(target), target]);
     this.#deps = deps;
-    claimantsOfProcess.set(self.contact.id, this);
     this.seats = new Seats(new Map(targets), dialPolicy, () => elapsed.now());
     this.#survey = new Survey(deps, this);
     this.books = new Books(deps, this);
@@ -158,13 +156,14 @@ export class Claiming {
 
   /**
    * After a restart, a node that is its own keeper gives out names at once, although other processes may still own them.
-   * That is good enough for tests only. So it serves others only on its machine, and by default only in its process.
+   * That is good enough for tests only. So it serves others only on its machine. By default it must also have a random
+   * port, to which no restart comes back.
    */
-  #isInTest({ remote, peer }: Session): boolean {
+  #isInTest({ remote }: Session): boolean {
     const { options, self } = this.#deps;
-    if (options.keepers !== 'self' && !claimantsOfProcess.has((peer as EncodedContact).id)) return false;
-    const isInMemory = self.contact.addresses.every(({ type }) => type === 'memory');
-    return isInMemory || isLoopback(hostOfEndpoint(remote));
+    if (self.contact.addresses.every(({ type }) => type === 'memory')) return true;
+    const mayServe = options.keepers === 'self' || options.transports.every((one) => one.hasRandomPort);
+    return mayServe && isLoopback(hostOfEndpoint(remote));
   }
 
   /** Called when a session opens, and when its peer announces a claimed contact. */
@@ -194,8 +193,6 @@ export class Claiming {
   }
 
   close(reason: DisgoverError): void {
-    const { id } = this.#deps.self.contact;
-    if (claimantsOfProcess.get(id) === this) claimantsOfProcess.delete(id);
     this.ownerships.close(reason);
     this.books.close();
   }
