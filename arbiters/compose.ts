@@ -6,7 +6,8 @@ import { type ComposeOptions, composeWithin, type FieldRule } from './lib/field-
 export type { ComposeOptions, FieldRule };
 
 /**
- * Merges each field by its rule, and lets `rest` decide the remainder of the contact. The result obeys the
+ * Merges each field by its rule, and lets `rest` decide the remainder of the contact. The merge describes one entity,
+ * which ends with its last host, unless `withSets` declares it a set. The result obeys the
  * arbiter laws if `rest` and all rules do. Empty objects on the path to a field (`data: {}`) are removed.
  *
  * A contact cannot carry the fields if its `data` is not an object, or if its remainder exceeds 3,072 bytes

@@ -24,8 +24,8 @@ export interface GSetOptions extends UnionOptions {
   readonly path: string;
   /**
    * Whether members expire with their host. A host's members leave the set when the host unregisters or
-   * replaces them, or does not renew them within `ttlMs`. Default false: the set only grows, until no host
-   * announces it.
+   * replaces them, or does not renew them within `ttlMs`. Default false: the set only grows, and expires
+   * when no host has renewed it for `ttlMs`.
    */
   readonly leases?: boolean;
 }
@@ -61,15 +61,34 @@ export function gSet(options: GSetOptions): SharedArbiter {
   function within(contactBytes: number, rule: FieldRule): Arbiter {
     const options = { rest: vectorClock(), fields: { [`data.${path}`]: rule } };
     const { arbiter, arbiterDefaults } = composeWithin(contactBytes, options, spellWithinData);
+    arbiter.kind = 'gSet';
     arbiter.mismatchOf = (set, part) => mismatchOf(set, part, place);
     return { arbiter: described(arbiter, description), arbiterDefaults };
   }
 
   const bounded = within(limits.contactBytes, boundedRule);
   const hasBounds = bounds.maxEntries !== undefined || bounds.maxBytes !== undefined;
+  const set = hasBounds
+    ? bounded
+    : asLargeSet(within(limits.largeSetBytes, boundedUnion(LARGE)), bounded, place);
+  return leases ? withLeases(set, place) : set;
+}
+
+/**
+ * Each host keeps its own part, so no host's version follows from another's. The time of registration therefore serves as
+ * the version, and the fields beside the set come from the latest part.
+ */
+function withLeases({ arbiter, arbiterDefaults }: Arbiter, place: Path): SharedArbiter {
+  const arbiterParts = (contact: Contact) => read(contact, place) !== undefined;
   return {
-    ...(hasBounds ? bounded : asLargeSet(within(limits.largeSetBytes, boundedUnion(LARGE)), bounded, place)),
-    ...(leases && { arbiterParts: (contact) => read(contact, place) !== undefined }),
+    arbiter,
+    arbiterParts,
+    arbiterDefaults(contact, context) {
+      const isStated = contact.vectorClock !== undefined;
+      const filled = arbiterDefaults(contact, context);
+      if (isStated || !arbiterParts(filled) || typeof filled.vectorClock !== 'number') return filled;
+      return { ...filled, vectorClock: Math.max(filled.vectorClock, Math.floor(context.now)) };
+    },
   };
 }
 

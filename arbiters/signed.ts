@@ -16,6 +16,7 @@ import {
   isClock,
   isSetOf,
   limits,
+  neverMerges,
   Refusal,
   successor,
   typeName,
@@ -104,7 +105,7 @@ export function signed(options: SignedOptions<ArbiterOptions> = {}): Required<Ar
   const arbiter: ArbiterFunction = (incumbent, candidate) => decide(inner, incumbent, candidate);
 
   return {
-    arbiter: described(arbiter, `signed ${innerName}`),
+    arbiter: described(neverMerges(arbiter), `signed ${innerName}`),
 
     arbiterDefaults(contact, context) {
       const { known, now, isWithdrawal = false } = context;

@@ -167,6 +167,7 @@ export function composeWithin(
     );
   const description = describe(rest, parts);
   withSets(description === undefined ? arbiter : described(arbiter, description), hasSet);
+  arbiter.kind = 'mergesFields' as const;
   arbiter.declaresSets = [rest.arbiter, ...parts.map(({ rule }) => rule.merge)].some(
     (decision) => Object(decision).declaresSets,
   );

@@ -75,7 +75,6 @@ export interface Agent extends AgentDeps {
   /**
    * Leaves the cluster and ends, within 5 seconds. The registrations end after the grace period, and the next
    * start restores them from the data directory. `graceMs` replaces the option: with 0, they end at once.
-   * Only then does an agent with a data directory also withdraw its parts of sets without leases.
    */
   close(options?: Pick<AgentOptions, 'graceMs'>): Promise<void>;
 }

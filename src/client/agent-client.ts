@@ -81,7 +81,11 @@ export interface Service<Data = unknown> {
   readonly nearness?: { readonly near: readonly (readonly string[])[]; readonly places: readonly number[] };
 }
 
-type DeregisterOptions = CallOptions & { readonly all?: boolean | undefined };
+type DeregisterOptions = CallOptions & {
+  readonly all?: boolean | undefined;
+  /** Called if the contact is a grow-only set, which keeps all elements until it expires. */
+  readonly onSetRemains?: (() => void) | undefined;
+};
 type MaintenanceOptions = CallOptions & { readonly reason?: string | undefined };
 
 export interface Members {
@@ -241,10 +245,12 @@ export class AgentClient {
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` if a program hosts it with the library.
    */
   async deregister(id: IdInput, options: DeregisterOptions = {}): Promise<boolean> {
-    checkCallOptions('deregister', options, 'all');
-    const { all, ...call } = options;
-    const query = { all: all || undefined };
-    return this.#isFound(`contacts/${segment(id)}`, { ...call, method: 'DELETE', query });
+    checkCallOptions('deregister', options, 'all', 'onSetRemains');
+    const { all, onSetRemains, ...call } = options;
+    const request = { ...call, method: 'DELETE', query: { all: all || undefined } } as const;
+    const answer = await unlessUnknown(this.#connection.exchange(`contacts/${segment(id)}`, request));
+    if (answer?.headers.get('x-disgover-set-remains')) onSetRemains?.();
+    return answer !== undefined;
   }
 
   /**

@@ -26,6 +26,7 @@ const KINDS = {
   reason: 'string',
   onMiss: 'function',
   onWarning: 'function',
+  onSetRemains: 'function',
   onRetry: 'function',
   onConnect: 'function',
 } satisfies Record<string, Kind>;

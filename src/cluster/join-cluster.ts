@@ -307,7 +307,7 @@ export class Cluster {
     return !this.#serviceList.isEnded && this.#exchange.members.forget(contactIdOf(id));
   }
 
-  /** The contacts that living members have registered. A set without leases also has the elements of other hosts. */
+  /** The contacts that living members have registered. A grow-only set also has the elements of other hosts. */
   list(options: { readonly where?: (contact: Contact) => boolean } = {}): readonly Contact[] {
     checkOptions('list', options, { where: 'function' });
     const { where = () => true } = options;
@@ -340,7 +340,7 @@ export class Cluster {
     return this.#list.listedParts(contactIdOf(id));
   }
 
-  /** Whether the contact is a set without leases that may lack elements, because its holders have not been read. */
+  /** Whether the contact is a grow-only set that may lack elements, because its holders have not been read. */
   isPartial(id: IdInput): boolean {
     return this.#list.sets.partial.has(contactIdOf(id));
   }

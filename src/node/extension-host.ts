@@ -143,7 +143,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     const { arbitration, contacts } = this.#engine;
     const ours = EncodedContact.from(own);
     const theirs = EncodedContact.from(other);
-    if (arbitration.isSet(theirs)) return true;
+    if (arbitration.isShared(theirs)) return true;
     const rival = contacts.registrations.rival(theirs.id);
     if (rival?.isMerge && rival.contact.equals(theirs)) return true;
     const result = arbitration.decide(ours, theirs);

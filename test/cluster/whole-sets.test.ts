@@ -10,8 +10,8 @@ describe('WholeSets', () => {
     const runtime = new VirtualRuntime();
     const listed = new Map<ContactId, EncodedContact | undefined>();
     const sets = new WholeSets({
-      host: () => ({ runtime, versions: { isGrowOnlySet: () => true, outlivesHost: () => false } }) as never,
-      directory: { find: (id) => listed.get(id), isMerge: () => false, listings: () => [] },
+      host: () => ({ runtime, versions: { kindOf: () => 'merged', rememberRead() {} } }) as never,
+      directory: { find: (id) => listed.get(id), listings: () => [] },
       memberCount: () => 1,
       find: async (id) => listed.get(id)?.contact,
       onFound() {},

@@ -76,20 +76,6 @@ describe('a neighbour that hands over contacts', () => {
     expect(await heldOf(ended.id)).to.equal(undefined);
   });
 
-  it('cannot plant a set, or add to one, in the name of a host that has exited', async () => {
-    neighbour.close();
-    await victim.close();
-    victim = await Victim.start({ ...gSet({ path: 'workers' }), expect: 1 });
-    neighbour = await RawPeer.greeted(victim.address);
-    const real = await victim.node.register({ id: idOf('real'), data: { workers: { ada: 1 } } });
-    const forged = { data: { workers: { eve: 1 } }, transport: { ...host.address, port: 1 } };
-    await handOff({ ...forged, id: real.id }, { ...forged, id: idOf('made up') });
-    await victim.until(() => victim.sizes.unconfirmed === 0);
-    expect(await victim.node.find(idOf('made up'), { fresh: true })).to.equal(undefined);
-    expect((await heldOf(real.id))?.contact).to.deep.equal(real);
-    expect(victim.sizes.held).to.equal(0);
-  });
-
   const set = gSet({ path: 'workers' });
   for (const [what, options, data] of [
     [
@@ -97,7 +83,6 @@ describe('a neighbour that hands over contacts', () => {
       { arbiter: (_: unknown, candidate: Contact) => candidate },
       {},
     ],
-    ['turn a single contact into a set', set, {}],
     ['add to a set with leases', gSet({ path: 'workers', leases: true }), { workers: { ada: 1 } }],
     [
       'add to a set without the right to announce',
@@ -119,6 +104,18 @@ describe('a neighbour that hands over contacts', () => {
       expect((await heldOf(real.id))?.contact).to.deep.equal(real);
       expect(await heldOf(idOf('made up'))).to.equal(undefined);
     });
+
+  it('may bring a set without a host if it may announce one, but for no longer than an hour', async () => {
+    neighbour.close();
+    await victim.close();
+    victim = await Victim.start({ ...set, expect: 1 });
+    neighbour = await RawPeer.greeted(victim.address);
+    const handed = { id: idOf('pool'), vectorClock: 0, data: { workers: { ada: 1 } } };
+    await handOff(handed);
+    const held = await heldOf(handed.id);
+    expect(held?.contact).to.deep.equal(handed);
+    expect(held?.ttlSeconds).to.be.at.most(3_600);
+  });
 
   it('cannot plant a contact whose host does not answer', async () => {
     const real = await host.node.register({ id: idOf('real') });

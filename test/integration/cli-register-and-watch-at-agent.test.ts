@@ -82,6 +82,14 @@ describe('disgover beside an agent', () => {
     expect(codes).to.deep.equal([0, 1, 0, 1]);
   });
 
+  it('says that a grow-only set remains after `deregister`', async () => {
+    await start([], gSet({ path: 'workers' }));
+    await new AgentClient({ url }).put({ name: 'pool', data: { workers: ['ada'] } });
+    expect((await ask('deregister', '--name', 'pool')).stdout).to.include('the set remains');
+    expect((await ask('deregister', '--name', 'pool')).stderr).to.include('this agent has no part');
+    expect(await json('find', '--name', 'pool')).to.deep.include({ data: { workers: ['ada'] } });
+  });
+
   it('exits with 77 when a later registration supersedes its own, and keeps the later one', async () => {
     const old = begin('register', '--name', 'a', '--data', '1', '--ttl', '5s');
     await old.line();

@@ -187,9 +187,13 @@ describe('the documents', () => {
   });
 
   it('have a set that several nodes fill @slow', async () => {
-    const close = 'await Promise.all([left, right, client].map((node) => node.close()));';
-    const printed = await linesOf(inline(`${sample('shared-set')}\n${close}`));
+    const printed = await linesOf(inline(sample('shared-set')));
     expect(printed).to.deep.equal(['{ workers: { ada: 2, grace: 4 } }']);
+  });
+
+  it('have a map that removes an entry, and then begins a new generation @slow', async () => {
+    const printed = await linesOf(inline(sample('map-with-removal')));
+    expect(printed).to.deep.equal(["[ 'beta' ]", "[ 'beta', 'dark' ]", "[ 'dark' ]", "[ 'tabs' ]"]);
   });
 
   it('have a node that signs with the key of a file @slow', async () => {

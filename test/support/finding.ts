@@ -50,7 +50,6 @@ export class Finding extends LookupNetwork {
         rivalOf: () => undefined,
         resolve: async (_cached, found) => found,
       },
-      earlierReads: { complete: async (_id, found) => found, versionsOf: () => [] },
       extensions: new Extensions(() => {}),
       lookupRunner: this.lookupRunner,
       unreachable: this.unreachable,

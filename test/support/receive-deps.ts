@@ -63,7 +63,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     merger: { onFindNode: nothing },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
-    contacts: { held: { hostCountOf: () => 1, isDeclined, isUnconfirmed: no } as never },
+    contacts: { held: { hasId: () => true, isDeclined, isUnconfirmed: no } as never },
     registrar: { confirmsDigest: no, winners: { contactForPing: hosted } as never, answerAbout },
     relayService: {
       hosts: { ping: passOn } as never,

@@ -85,7 +85,7 @@ export class Deletes {
     return ended;
   }
 
-  /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`. */
+  /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`, `ERR_CONTACT_NOT_FOUND`. */
   async #appears(id: ContactId, { authorize }: WriteOptions): Promise<boolean> {
     const { rows, records, rivals } = this.#deps;
     const hasRow = () => rivals.all(id).some(isLiving);
@@ -93,6 +93,7 @@ export class Deletes {
     const found = await this.#deps.find(id, { fresh: true, timeoutMs: HOST_MS });
     if (!found || hasRow() || records.get(id)) return hasRow();
     authorize?.(found);
+    if (rows.host.versions.kindOf(found) === 'grow-only') throw setRemains();
     const contact = EncodedContact.from(found);
     // A member lists all its registrations, so our list is behind, as after a pause.
     if ([...rows.members].some((one) => !hasEnded(one) && haveSameAddresses(one.contact, contact))) {
@@ -129,6 +130,13 @@ function onlyClientsWithHandles(): DisgoverError {
   return new DisgoverError(
     'CONTACT_NOT_FOUND',
     "this agent's part of the set has only clients with handles left: to delete them too, add ?all=true",
+  );
+}
+
+function setRemains(): DisgoverError {
+  return new DisgoverError(
+    'CONTACT_NOT_FOUND',
+    'this agent has no part of the set, and a grow-only set is never deleted: it expires when no host renews it',
   );
 }
 

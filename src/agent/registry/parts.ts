@@ -1,22 +1,23 @@
 // Builds this agent's part of a set from the contacts of its clients (see clients.ts).
 
 import { descriptionOf } from '../../base/arbiter/described.js';
-import { declaredSetOf, isSetOf } from '../../base/arbiter/sets.js';
+import { declaredSetOf } from '../../base/arbiter/sets.js';
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import { Refusal } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJsonWithout } from '../../base/wire/json.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { contains } from '../../dht/entities/registrar/contact-match.js';
-import { type Contact, type ContactId, DisgoverError } from '../../index.js';
+import { type Contact, DisgoverError } from '../../index.js';
 import { contributorsOf, type Sharing } from './clients.js';
 import { type Given, nextVersion, versionAfter } from './contact-versions.js';
 import type { Handle } from './handle.js';
 import { clientsOf, type RegistrationRecord, type Terms } from './record.js';
 import type { Rivals } from './rivals.js';
 
-/** A part has no more elements than this. */
-const MAX_CLIENTS = 256;
+/** A set has no more elements than this. */
+const MAX_CLIENTS = limits.largeSetEntries;
 
 type Version = Pick<Terms, 'contact' | 'filled'>;
 
@@ -29,15 +30,18 @@ export class Parts {
     this.#rivals = rivals;
   }
 
-  /** True for all contacts of a custom arbiter that does not declare its sets. */
+  /** True also for the contacts of a custom arbiter that does not say. */
   mayBeSet(contact: Given): boolean {
-    const arbiter = this.#rows.rules.ruleOf(contact.id);
-    return declaredSetOf(arbiter, contact) ?? descriptionOf(arbiter) === undefined;
+    return this.#rows.host.versions.kindOf(contact as Contact) !== 'single';
   }
 
-  /** Whether the contact may be a set without leases, whose holders have elements that no host has any more. */
-  mayBeGrowOnly(contact: Contact): boolean {
+  /** Whether the contact may be a merge without leases, whose holders have elements that no host has any more. */
+  mayKeepElements(contact: Contact): boolean {
     return this.mayBeSet(contact) && !this.#rows.host.isPart(contact);
+  }
+
+  isGrowOnly(contact: Contact | undefined): boolean {
+    return contact !== undefined && this.#rows.host.versions.kindOf(contact) === 'grow-only';
   }
 
   /** Whether the record is known to be a part of a set. An undeclared arbiter shows that only by a merge. */
@@ -51,34 +55,10 @@ export class Parts {
     return known !== undefined && this.#rivals.areParts(contact, EncodedContact.from(known));
   }
 
-  isGrowOnlyPart(record: RegistrationRecord): boolean {
-    return this.mayBeGrowOnly(record.contact.contact) && this.isPart(record);
-  }
-
-  /** For an id without a record: the part of a set without leases that is not withdrawn yet (see handovers.ts). */
-  stillHosted(id: ContactId): EncodedContact | undefined {
-    const own = this.#rows.host.versions.own(id) as EncodedContact | undefined;
-    return own && this.mayBeGrowOnly(own.contact) && this.#rivals.isPart(own) ? own : undefined;
-  }
-
-  /** A new part takes over the elements of one that is still hosted. @throws DisgoverError `ERR_SET_FULL`. */
-  withStillHosted(first: EncodedContact): EncodedContact {
-    const ended = this.stillHosted(first.id);
-    if (ended === undefined || !this.mayBeGrowOnly(first.contact)) return first;
-    const part = this.#rivals.decide(ended, first);
-    if (isOverfull(part, first)) throw partFullError();
-    return part;
-  }
-
   /** Whether a custom arbiter declares that the contact is no set. The shipped ones merge such a contact into a set. */
   isDeclaredNoSet(given: Given): boolean {
     const arbiter = this.#rows.rules.ruleOf(given.id);
     return descriptionOf(arbiter) === undefined && declaredSetOf(arbiter, given) === false;
-  }
-
-  isDeclaredGrowOnly(contact: Contact | undefined): boolean {
-    if (contact === undefined) return false;
-    return isSetOf(this.#rows.rules.ruleOf(contact.id), contact) && this.mayBeGrowOnly(contact);
   }
 
   /** Whether a further client adds to the record, instead of replacing it. */
@@ -131,9 +111,13 @@ export class Parts {
     const next = nextVersion(host, given);
     if ([next, ...clients.map(({ contact }) => contact)].some(({ contact }) => host.isPart(contact)))
       return anonymous[0];
-    return anonymous.findLast(
-      (client) => client.ttl === ttl && this.#rivals.decide(client.contact, next).equals(next),
-    );
+    // A full set has hundreds of clients, which are too many to merge at each put.
+    const isGrowOnly = this.isGrowOnly(next.contact);
+    const isContinued = ({ contact }: RegistrationRecord) =>
+      isGrowOnly
+        ? contains(next.contact.data, contact.contact.data)
+        : this.#rivals.decide(contact, next).equals(next);
+    return anonymous.findLast((client) => client.ttl === ttl && isContinued(client));
   }
 
   /** Permanent puts never end by themselves, so the two oldest become one. */
@@ -144,8 +128,14 @@ export class Parts {
         'SET_FULL',
         `this agent has ${MAX_CLIENTS} clients of the set: register at another agent`,
       );
-    const joined = { ...second, contact: this.#rivals.decide(first.contact, second.contact) };
+    const joined = { ...second, contact: this.joined(first.contact, second.contact) };
     return [joined, ...clients.filter((client) => client !== first && client !== second)];
+  }
+
+  /** One client's elements after another put. If they do not fit together, the set has the earlier ones. */
+  joined(earlier: EncodedContact, later: EncodedContact): EncodedContact {
+    const contact = this.#rivals.decide(earlier, later);
+    return isOverfull(contact, later) ? later : contact;
   }
 
   /** The part of a set with leases after a put. @throws DisgoverError `ERR_SET_FULL`; as `node.register`. */
@@ -164,6 +154,7 @@ export class Parts {
 
   /** Updates the part after a client has come, gone, failed or recovered. Without leases, it loses no element. */
   updated(before: RegistrationRecord | undefined, record: RegistrationRecord): RegistrationRecord {
+    if (this.isGrowOnly(record.contact.contact)) return record;
     const contributors = contributorsOf(record);
     // A put has built its part from all clients.
     const former = before?.contact === record.contact ? contributorsOf(before) : clientsOf(record);
@@ -175,19 +166,6 @@ export class Parts {
     const isLeased = [record.contact, next].some(({ contact }) => this.#rows.host.isPart(contact));
     const contact = isLeased ? next : this.#rivals.decide(record.contact, next);
     return contact.isLarge || hasSameContent(record, contact) ? record : { ...record, contact };
-  }
-
-  /** Whether `found` is a merge with elements that the record lacks. */
-  lacksElementsOf(record: RegistrationRecord, found: Contact): boolean {
-    const set = EncodedContact.from(found);
-    const merged = this.#rivals.decide(set, versionAfter(this.#rows.host, record, found));
-    if (hasSameContent(record, merged)) return false;
-    // An arbiter that returns `found` may also just prefer it.
-    return (
-      !merged.equals(set) ||
-      this.#rivals.areParts(record.contact, set) ||
-      contains(found.data, record.contact.contact.data)
-    );
   }
 
   #partOf(clients: readonly Version[], part: Version): EncodedContact {

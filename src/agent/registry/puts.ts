@@ -35,7 +35,14 @@ import { type Preconditions, superseded, type WriteOptions } from './preconditio
 import { type FirstProbe, FirstProbes } from './probes/first-probes.js';
 import type { CheckPolicy } from './probes/policy.js';
 import type { Prober } from './probes/prober.js';
-import { type CheckChange, checksWithout, clientsOf, keptState, type RegistrationRecord } from './record.js';
+import {
+  type CheckChange,
+  checksWithout,
+  clientsOf,
+  hasLapsed,
+  keptState,
+  type RegistrationRecord,
+} from './record.js';
 import type { Records } from './records.js';
 import { HOST_MS, isLiving, type Rivals } from './rivals.js';
 import type { Stamps } from './stamps.js';
@@ -105,8 +112,6 @@ export interface PutsDeps {
   readonly preconditions: Preconditions;
   /** Whether the holders have yet to respond to the last put of the id. */
   readonly isAnnouncing: (id: ContactId) => boolean;
-  /** As `Reconciler.withdrawn`. */
-  readonly withdrawn: (id: ContactId) => Promise<unknown> | undefined;
   readonly find: (id: ContactId, options: FindOptions) => Promise<Contact | undefined>;
 }
 
@@ -134,17 +139,14 @@ export class Puts {
       contact.id === undefined
         ? contactIdOfBytes(this.#deps.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
-    const { order, rows, isAnnouncing, withdrawn } = this.#deps;
+    const { order, rows, isAnnouncing } = this.#deps;
     const given = { ...contact, id };
     const readSet = this.#readerOfSet(given);
     let foundSet: Contact | undefined;
     let known: readonly number[] | undefined;
     const outside: Outside = {};
     const mindsOutside = !options.isDeclared && (options.expect !== undefined || options.standby === true);
-    // An announce would cancel the withdrawal of a part that has just ended, and so continue its set.
-    const withdrawing = withdrawn(id);
     const read = async () => {
-      if (withdrawing) await withdrawing;
       foundSet = await readSet?.();
     };
     const mayBeDropped =
@@ -162,19 +164,17 @@ export class Puts {
         mayBeDropped && this.#readConnections(),
       ]);
     };
-    const write = () => {
+    const write = async () => {
+      // The node sends only its latest part, so a full one must reach the holders before the next begins.
+      if (readSet && isAnnouncing(id) && rows.host.versions.beginsNewPart(nextVersion(rows.host, given)))
+        await this.#rivals.until(() => !isAnnouncing(id), HOST_MS);
       // A client that has given up may have sent its next write to another agent.
       if (known && options.isAbandoned?.() && this.#otherWrites(id).some((stamp) => !known?.includes(stamp)))
         throw new DisgoverError('SUPERSEDED', 'another agent took a write of this id during the first probe');
       return this.#put(given, checked, this.#againstOutside(id, outside, options), foundSet);
     };
     const mayWait =
-      checked.checks.length > 0 ||
-      rows.rules.isSigned(id) ||
-      mindsOutside ||
-      readSet ||
-      withdrawing ||
-      mayBeDropped;
+      checked.checks.length > 0 || rows.rules.isSigned(id) || mindsOutside || readSet || mayBeDropped;
     const isFirstPut = options.handle !== undefined && isFirst(readHandle(options.handle));
     const { ended, ...registered } = await (mayWait
       ? order.runProbed(id, checked.checks, probe, write, isFirstPut)
@@ -198,8 +198,8 @@ export class Puts {
   #readerOfSet(given: Given): (() => Promise<Contact | undefined>) | undefined {
     const { rows, parts, find } = this.#deps;
     const { versions } = rows.host;
-    // The latest version may be that of a set that has ended.
-    if (parts.isDeclaredNoSet(given) && parts.isDeclaredGrowOnly(versions.latest(given.id)))
+    // The latest version may be that of a set that has expired.
+    if (parts.isDeclaredNoSet(given) && parts.isGrowOnly(versions.latest(given.id)))
       return () => find(given.id, { fresh: true, timeoutMs: HOST_MS }).catch(() => undefined);
     const read = versions.readerOfSet(given);
     const record = this.#records.get(given.id);
@@ -358,9 +358,7 @@ export class Puts {
     // A contact that moves here brings its maintenance along. Promoting this agent's own standby is not a move.
     const mayBeMove = before === undefined || (before.isStandby && before.digest !== digest);
     const maintenance =
-      options.maintenance ??
-      this.#records.endedInMaintenance(id)?.maintenance ??
-      (mayBeMove ? this.#rivals.maintenanceOf(given, ended) : undefined);
+      options.maintenance ?? (mayBeMove ? this.#rivals.maintenanceOf(given, ended) : undefined);
     const answer = contact.contact;
     const record = (await this.#records.apply(
       id,
@@ -407,9 +405,7 @@ export class Puts {
     const { parts } = this.#deps;
     if (!parts.isDeclaredNoSet(given)) return;
     const hosted = [before ?? [], this.#rivals.all(given.id).filter(isLiving)].flat();
-    if (
-      [foundSet, ...hosted.map(({ contact }) => contact.contact)].some((one) => parts.isDeclaredGrowOnly(one))
-    )
+    if ([foundSet, ...hosted.map(({ contact }) => contact.contact)].some((one) => parts.isGrowOnly(one)))
       throw new DisgoverError(
         'BAD_CONTACT',
         'the id has a set, and the arbiter declares that this contact is none: give it elements, or use another name',
@@ -420,9 +416,8 @@ export class Puts {
   #shareOf(given: Given, own: RegistrationRecord | undefined): EncodedContact {
     const { host } = this.#deps.rows;
     const next = nextVersion(host, given);
-    return own && this.#deps.parts.mayBeGrowOnly(own.contact.contact)
-      ? this.#rivals.decide(own.contact, next)
-      : next;
+    const { parts } = this.#deps;
+    return own && parts.mayKeepElements(own.contact.contact) ? parts.joined(own.contact, next) : next;
   }
 
   /** The client keeps its place, so its stamp rises as little as it must. */
@@ -471,7 +466,9 @@ export class Puts {
     const listed = hasStandby ? this.#deps.rows.directory.find(given.id) : undefined;
     const next = nextVersion(host, listed ? withoutCopiedVersion(host, given, listed.contact) : given);
     host.versions.check(next, foundSet);
-    if (before === undefined) return this.#deps.parts.withStillHosted(next);
+    if (before === undefined || host.versions.beginsNewPart(next)) return next;
+    // The elements of a lapsed part may have expired with their set.
+    if (hasLapsed(before) && this.#deps.parts.isGrowOnly(next.contact)) return next;
     // A put replaces its client's elements of a set with leases, also if it has no set any more.
     if (host.isPart(next.contact) || host.isPart(before.contact.contact))
       return this.#deps.parts.withOthers(
@@ -480,7 +477,7 @@ export class Puts {
       );
     const kept = this.#rivals.decide(before.contact, next);
     if (!kept.equals(before.contact)) {
-      // A waiting standby is not registered at the node, so `versions.check` above has not counted its elements.
+      // The elements of a waiting standby are not at the holders, and neither may be those of a merged entity.
       if (isOverfull(kept, next)) throw partFullError();
       return kept;
     }

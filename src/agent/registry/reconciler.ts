@@ -1,22 +1,21 @@
 // Resolves conflicts between a record and the registrations of other hosts, and publishes the record in the
 // DHT.
 
-import type { PackedContact, RegistrationChange } from '../../base/contracts/extension.js';
+import type { RegistrationChange } from '../../base/contracts/extension.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
-import { bytesOfContactId, type Contact, type ContactId, type Disgover } from '../../index.js';
+import type { Contact, ContactId, Disgover } from '../../index.js';
 import type { Store } from '../store/store.js';
 import { versionAfter } from './contact-versions.js';
-import { Handovers } from './handovers.js';
 import type { Parts } from './parts.js';
-import type { RecordEvent, RegistrationRecord } from './record.js';
+import { hasLapsed, type RecordEvent, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { isMarked } from './repetitions.js';
 import { takeBack } from './restore.js';
-import { HOST_MS, type Rivals } from './rivals.js';
+import type { Rivals } from './rivals.js';
 import { StaleVersions } from './stale-versions.js';
 import type { Stamps } from './stamps.js';
 
@@ -37,23 +36,19 @@ export class Reconciler {
   readonly #deps: ReconcilerDeps;
   // Puts that the holders have not acknowledged yet. Their replicas predate the put. Bounded by the records.
   readonly #announcing = new Set<EncodedContact>();
-  // Possible parts of sets without leases whose withdrawal is being sent. Bounded by the node's pending withdrawals.
-  readonly #withdrawing = new Map<ContactId, PackedContact>();
+  // Merged entities whose withdrawal is being sent. Bounded by the node's pending withdrawals.
+  readonly #withdrawing = new Set<ContactId>();
   // Versions whose rival in the DHT is being examined. Bounded by the records.
   readonly #contested = new Set<EncodedContact>();
   // Ids whose next version could not be stored. Bounded by the records.
   readonly #unrevised = new Set<ContactId>();
-  // Failing parts whose set is being read, or has turned out to have elements of other hosts.
-  readonly #failingParts = new WeakMap<EncodedContact, 'reading' | 'needed'>();
   readonly #stopped = new AbortController();
-  readonly #handovers: Handovers;
   readonly #staleVersions: StaleVersions;
   #isPublishing = false;
   #isReviewDue = false;
 
   constructor(deps: ReconcilerDeps) {
     this.#deps = deps;
-    this.#handovers = new Handovers(deps, this.#stopped.signal);
     const revise = this.#revise.bind(this);
     this.#staleVersions = new StaleVersions({ ...deps, revise }, this.#stopped.signal);
     deps.rows.host.registrations.onChange((change) => this.#onRegistration(change));
@@ -78,13 +73,7 @@ export class Reconciler {
     const { versions } = rows.host;
     const record = records.get(id);
     if (this.#stopped.signal.aborted) return;
-    if (record === undefined) return this.#onEnded(id, cause);
-    this.#handovers.cancel(id);
-    if (!this.#belongsInDht(record)) {
-      if (!record.isStandby && this.#deps.parts.mayBeGrowOnly(record.contact.contact))
-        return void this.#withdrawUnlessNeeded(record, cause);
-      return this.#withdraw(id);
-    }
+    if (record === undefined || !this.#belongsInDht(record)) return this.#withdraw(id);
     const { contact } = record;
     if (versions.own(id) === contact) return;
     // After its withdrawal, a signed contact would be refused as a replay, so it needs a new version.
@@ -108,13 +97,8 @@ export class Reconciler {
     return record !== undefined && this.#announcing.has(record.contact);
   }
 
-  /**
-   * Waits until the holders have responded to the withdrawal of a part of a set without leases, or for `HOST_MS`. Returns
-   * nothing if none is under way.
-   */
-  withdrawn(id: ContactId): Promise<unknown> | undefined {
-    const isDone = () => !this.#withdrawing.has(id) && !this.#handovers.isAboutToEnd(id);
-    return isDone() ? undefined : this.#deps.rivals.until(isDone, HOST_MS);
+  isWithdrawingMerge(id: ContactId): boolean {
+    return this.#withdrawing.has(id);
   }
 
   /** The rows or tombstones of an id have changed. */
@@ -158,67 +142,24 @@ export class Reconciler {
     this.#stopped.abort();
   }
 
-  /** The withdrawal of its last part would end a set without leases, so the closing node leaves these parts at the holders. */
-  keepPartsAtClose(): void {
-    const { records, rows, parts } = this.#deps;
-    for (const record of records.all())
-      if (parts.isPart(record) && parts.mayBeGrowOnly(record.contact.contact))
-        rows.host.versions.keepAtClose(record.contact.id);
-  }
-
-  #onEnded(id: ContactId, cause: RecordEvent['type']): void {
-    const part = cause === 'superseded' ? undefined : this.#deps.parts.stillHosted(id);
-    if (part === undefined) this.#withdraw(id);
-    else this.#handovers.begin(part, () => this.#withdraw(id));
-  }
-
   #withdraw(id: ContactId): void {
     const { versions } = this.#deps.rows.host;
     const own = versions.own(id);
     if (own === undefined) return;
-    if (this.#deps.parts.mayBeGrowOnly(own.contact)) this.#withdrawing.set(id, own);
-    this.#asOwnChange(() =>
-      versions.withdraw(id, () => {
-        if (this.#withdrawing.get(id) === own) this.#withdrawing.delete(id);
-      }),
-    );
+    if (versions.kindOf(own.contact) === 'merged') this.#withdrawing.add(id);
+    this.#asOwnChange(() => versions.withdraw(id, () => this.#withdrawing.delete(id)));
   }
 
   /**
-   * A contact of another merging arbiter than `gSet` may describe one server, which must be hidden when it fails. So it
-   * stays only if the holders have elements that it could not bring back.
-   */
-  async #withdrawUnlessNeeded({ contact }: RegistrationRecord, cause: RecordEvent['type']): Promise<void> {
-    const { node, records, rows, parts } = this.#deps;
-    const { versions } = rows.host;
-    const { id } = contact;
-    if (this.#failingParts.has(contact)) return;
-    this.#failingParts.set(contact, 'reading');
-    const found = await node
-      .find(bytesOfContactId(id), { fresh: true, timeoutMs: HOST_MS })
-      .catch(() => undefined);
-    records.later(id, async () => {
-      this.#failingParts.delete(contact);
-      const record = records.get(id);
-      if (record?.contact !== contact || this.#belongsInDht(record)) return;
-      const set = found ?? versions.latest(id);
-      if (set !== undefined && parts.lacksElementsOf(record, set)) {
-        this.#failingParts.set(contact, 'needed');
-        this.onPublished(id, cause);
-      } else if (cause === 'restored' && versions.own(id) === undefined) versions.retract(contact);
-      else this.#withdraw(id);
-    });
-  }
-
-  /**
-   * A failing record is withdrawn, because it can be published again. That is not so for a set without leases: the
-   * withdrawal of its last part also deletes the elements of hosts that have left. Such a part only leaves the list.
+   * A failing record is withdrawn, because it can be published again. A grow-only set would expire meanwhile, with the
+   * elements of hosts that have left. So its part only leaves the list, for as long as it has a lease.
    */
   #belongsInDht(record: RegistrationRecord): boolean {
-    const { records, rows, rivals } = this.#deps;
-    const isNeeded = () =>
-      rows.host.versions.outlivesHost(record.contact) || this.#failingParts.get(record.contact) === 'needed';
-    if (isFailing(records.healthOf(record)) && !isNeeded()) return false;
+    const { records, rows, rivals, parts } = this.#deps;
+    const keepsSet = () =>
+      !hasLapsed(record) &&
+      parts.isGrowOnly(rows.host.versions.latest(record.contact.id) ?? record.contact.contact);
+    if (isFailing(records.healthOf(record)) && !keepsSet()) return false;
     const listed = record.isStandby ? rows.directory.find(record.contact.id) : undefined;
     if (listed === undefined || listed.equals(record.contact)) return true;
     return (

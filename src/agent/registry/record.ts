@@ -69,8 +69,6 @@ export interface RegistrationRecord extends Terms {
   readonly clients?: readonly RegistrationRecord[] | undefined;
   /** The part of a set has had a client without a handle, whose requests may still arrive (see clients.ts). */
   readonly hadAnonymousClient?: boolean | undefined;
-  /** The record only stands for a part that has ended at this time (see ended-parts.ts). */
-  readonly endedAt?: number | undefined;
 }
 
 /** How long a maintenance outlives the lease of its record. */
@@ -199,6 +197,11 @@ export function transition(
 
 export function clientsOf(record: RegistrationRecord): readonly RegistrationRecord[] {
   return record.clients ?? [record];
+}
+
+/** Whether the leases of all clients are over. */
+export function hasLapsed(record: RegistrationRecord | undefined): boolean {
+  return record !== undefined && clientsOf(record).every(({ isLapsed }) => isLapsed);
 }
 
 /** The checks of all clients. */

@@ -2,6 +2,7 @@
 
 import { nameOf } from '../../base/id/name.js';
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { Queues } from '../../base/runtime/queues.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { Health } from '../../cluster/directory/row-state.js';
@@ -12,7 +13,6 @@ import type { Store } from '../store/store.js';
 import { CheckIndex } from './check-index.js';
 import { isSameHealth, NOT_PROBED } from './check-state.js';
 import { hasHadAnonymousClient, type PartEvent, type PartTransition, partTransition } from './clients.js';
-import { EndedParts } from './ended-parts.js';
 import { Outages } from './outages.js';
 import { isShareable, type Parts } from './parts.js';
 import type { Prober } from './probes/prober.js';
@@ -21,6 +21,7 @@ import {
   checksOf,
   clientsOf,
   describeHealth,
+  hasLapsed,
   healthOf,
   maintenanceOf,
   type RecordEvent,
@@ -41,18 +42,20 @@ export interface RecordsDeps {
   readonly prober: Prober;
   readonly parts: Parts;
   readonly stamps: Stamps;
-  /** The record of an id has another row now, or has ended. */
+  /** The record of an id has another row now, or has lapsed or ended. */
   readonly onPublished: (id: ContactId, cause: RecordEvent['type']) => void;
 }
 
 /** Thousands of connections in one moment would fail each other. */
 const FIRST_PROBES_APART_MS = 1;
+const MAX_ENDED_PARTS = 10_000;
 
 export class Records {
   /** Covers all records. After a change, each needs `republish`. */
   agentMaintenance: Health | undefined;
   readonly #timers: Timers;
-  readonly #endedParts: EndedParts;
+  // When each part ended, if an anonymous client of it may still send a request.
+  readonly #endedWithAnonymous = new LatestMap<ContactId, number>(MAX_ENDED_PARTS);
   readonly #checkIndex = new CheckIndex();
   readonly #listeners: ((id: ContactId) => void)[] = [];
   readonly #deps: RecordsDeps;
@@ -76,7 +79,6 @@ export class Records {
       outages: new Outages(runtime, store),
       onEvent: (id, event) => this.later(id, () => this.apply(id, event())),
     });
-    this.#endedParts = new EndedParts(runtime, (id) => this.saveLater(id));
     store.onRecovered(() => {
       for (const id of this.#unsaved) this.saveLater(id);
       for (const id of this.#unsavedTombstones) this.saveTombstones(id);
@@ -154,25 +156,12 @@ export class Records {
       before && before.digest !== next.record?.digest ? [...given, ...unmarked(rows, before)] : given;
     if (before && !next.record && (event.type === 'probed' || event.type === 'overdue'))
       this.#log('warn', before, 'has ended: a check has stayed critical for too long');
-    if (before && !next.record) this.#rememberIfPart(before, event.type);
+    if (before && !next.record) this.#noteAnonymousClients(before, event.type);
     if (next.store === 'first') await this.#save(id, next.record, tombstones);
     this.#publish(id, next, event.type);
     for (const tombstone of tombstones) rows.rules.tombstones.add(tombstone);
     if (next.store === 'later') await this.#save(id, next.record).catch(() => this.#unsaved.add(id));
     return next.record;
-  }
-
-  /** The ended part of the id, if it keeps a maintenance for the next one. */
-  endedInMaintenance(id: ContactId): RegistrationRecord | undefined {
-    const ended = this.get(id) ? undefined : this.#endedParts.get(id);
-    return ended?.maintenance && ended;
-  }
-
-  /** Ends the maintenance of an ended part. Only tasks may call it. @throws as `apply`. */
-  async forgetMaintenance(ended: RegistrationRecord): Promise<void> {
-    const record = { ...ended, maintenance: undefined };
-    await this.#save(record.contact.id, record);
-    if (!this.#isClosed) this.#endedParts.add(record, record.hadAnonymousClient);
   }
 
   /** Drops a record that has lost to a tombstone or a rival. `why` follows its name in the log. */
@@ -204,8 +193,8 @@ export class Records {
     if (checksOf(record)?.some(({ check }) => check.ttl === undefined))
       this.#firstProbeAt = Math.max(this.#firstProbeAt + FIRST_PROBES_APART_MS, runtime.now());
     const probeMs = Math.max(0, this.#firstProbeAt - runtime.now());
-    // The end of a part may delete a set that its clients cannot bring back. Holders keep it for a part's lifetime.
-    const keptMs = this.#deps.parts.isGrowOnlyPart(record) ? limits.registrationMs : 0;
+    // If all holders have restarted too, only the stored parts have the set. It would not have expired in this time.
+    const keptMs = this.#deps.parts.isGrowOnly(record.contact.contact) ? limits.registrationMs : 0;
     const next = this.#transition(record, {
       type: 'restored',
       excusedMs: Math.max(excusedMs, keptMs),
@@ -213,11 +202,13 @@ export class Records {
       isInGrace,
       probeMs,
     });
-    if (next.record === undefined) this.#rememberIfPart(record, 'restored');
+    if (next.record === undefined) this.#noteAnonymousClients(record, 'restored');
     // The store still has the registration if this fails, so it is served anyway.
     if (isChanged || next.store)
       await this.#save(id, next.record, tombstones).catch(() => this.#unsaved.add(id));
     this.#publish(id, next, 'restored');
+    // The part has only the latest elements.
+    for (const { contact } of next.record?.clients ?? []) rows.host.versions.addToSet(contact);
     for (const tombstone of tombstones) rows.rules.tombstones.add(tombstone);
   }
 
@@ -243,7 +234,6 @@ export class Records {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timers.stop();
-    this.#endedParts.stop();
     this.#deps.prober.stop();
     await Promise.allSettled([this.#lastSave]);
     // The store may still have their results from before an outage, which a restart in a grace period would trust.
@@ -254,10 +244,6 @@ export class Records {
   #transition(before: RegistrationRecord | undefined, event: PartEvent): PartTransition {
     const now = wallClock(this.#deps.runtime);
     const next = this.#withAnonymousClientsNoted(before, partTransition(before, event, now));
-    // A lapsed record would keep its set alive. The ended part keeps the maintenance instead.
-    const isLapsed = next.record && clientsOf(next.record).every((client) => client.isLapsed);
-    if (isLapsed && this.#deps.parts.isGrowOnlyPart(next.record))
-      return { record: undefined, store: next.store ?? 'later' };
     if (next.record?.clients === undefined || event.type === 'revised') return next;
     const record = this.#deps.parts.updated(before, next.record);
     return record === next.record ? next : { ...next, record, store: next.store ?? 'later' };
@@ -270,21 +256,24 @@ export class Records {
     const hadAnonymousClient =
       before && record.clients
         ? hasHadAnonymousClient(before)
-        : record.hasOwnHandle && (before ?? this.#endedParts.get(record.contact.id))?.hadAnonymousClient;
+        : record.hasOwnHandle &&
+          (before ? before.hadAnonymousClient : this.#hasJustEndedWithAnonymous(record));
     return hadAnonymousClient ? { ...next, record: { ...record, hadAnonymousClient } } : next;
   }
 
-  /** If the write that ends the record fails, the record stays, and is stored in preference to the ended part. */
-  #rememberIfPart(record: RegistrationRecord, cause: RecordEvent['type']): void {
-    if (record.endedAt !== undefined) return this.#endedParts.add(record, record.hadAnonymousClient);
+  #hasJustEndedWithAnonymous({ contact }: RegistrationRecord): boolean {
+    const endedAt = this.#endedWithAnonymous.get(contact.id) ?? Number.NEGATIVE_INFINITY;
+    return this.#deps.runtime.now() - endedAt < limits.registrationMs;
+  }
+
+  /** Called for a record that ends. */
+  #noteAnonymousClients(record: RegistrationRecord, cause: RecordEvent['type']): void {
     if (!this.#deps.parts.isPart(record)) return;
     // Anonymous clients that end the part with their own delete have no late one to send.
     const isAnonymous = clientsOf(record).some(({ hasOwnHandle }) => !hasOwnHandle);
-    const maintenance = cause === 'lease end' || cause === 'restored' ? record.maintenance : undefined;
-    this.#endedParts.add(
-      { ...record, maintenance },
-      isAnonymous ? cause !== 'delete' : record.hadAnonymousClient,
-    );
+    if (isAnonymous ? cause !== 'delete' : record.hadAnonymousClient)
+      this.#endedWithAnonymous.set(record.contact.id, this.#deps.runtime.now());
+    else this.#endedWithAnonymous.delete(record.contact.id);
   }
 
   async #save(
@@ -297,7 +286,7 @@ export class Records {
     const tombstones =
       wasUnsaved || added.length > 0 ? [...rows.rules.tombstones.of(id), ...added] : undefined;
     try {
-      this.#lastSave = store.save(id, record ?? this.#endedParts.get(id), tombstones);
+      this.#lastSave = store.save(id, record, tombstones);
       await this.#lastSave;
     } catch (error) {
       // A write with an unknown outcome is undone when the store works again.
@@ -312,10 +301,7 @@ export class Records {
     // A tombstone for the ended record may still arrive, and must not cover the next one.
     if (before && !record) this.#deps.stamps.see(id, before.stamp);
     if (record === undefined) this.#records.delete(id);
-    else {
-      this.#records.set(id, record);
-      this.#endedParts.delete(id);
-    }
+    else this.#records.set(id, record);
     if (!this.#isClosed) this.#timers.apply(id, next);
     const [formerChecks, checks] = [checksOf(before), checksOf(record)];
     if (checks !== formerChecks) this.#checkIndex.update(id, formerChecks, checks);
@@ -325,6 +311,7 @@ export class Records {
     const isSameRow = isSame && record?.contact === before?.contact && record?.stamp === before?.stamp;
     if (record && !isSameHealth(loggedHealth(record), loggedHealth(before))) this.#logHealth(record);
     if (!isSameRow) this.#setRow(id, record, cause);
+    else if (hasLapsed(record) !== hasLapsed(before)) this.#deps.onPublished(id, cause);
     if (!isSameRow || !showsSame(record, before)) for (const listener of this.#listeners) listener(id);
   }
 

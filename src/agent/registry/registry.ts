@@ -106,8 +106,7 @@ export class Registry implements RowListener {
     this.#preconditions = preconditions;
     const find = this.find.bind(this);
     const isAnnouncing = (id: ContactId) => this.#reconciler.isAnnouncing(id);
-    const withdrawn = (id: ContactId) => this.#reconciler.withdrawn(id);
-    this.#puts = new Puts({ ...shared, preconditions, policy, prober, find, isAnnouncing, withdrawn });
+    this.#puts = new Puts({ ...shared, preconditions, policy, prober, find, isAnnouncing });
     this.#deletes = new Deletes({ ...shared, preconditions, find });
     this.#maintenance = new AgentMaintenance(shared);
     this.#reconciler = new Reconciler(shared);
@@ -125,7 +124,6 @@ export class Registry implements RowListener {
       records: this.#records,
       rivals: this.#rivals,
       stamps: this.#stamps,
-      parts: this.#parts,
     });
   }
 
@@ -192,7 +190,12 @@ export class Registry implements RowListener {
 
   /** Whether the listed contact may lack elements that `find` returns. */
   mayBeIncomplete(listed: Contact): boolean {
-    return this.#parts.mayBeGrowOnly(listed);
+    return this.#parts.mayKeepElements(listed);
+  }
+
+  /** Whether this agent's record of the id is a part of a grow-only set, which remains after a delete. */
+  hasPartOfSet(id: ContactId): boolean {
+    return this.record(id) !== undefined && this.#parts.isGrowOnly(this.#deps.rows.host.versions.latest(id));
   }
 
   /** Whether a failing row of the id may be a part of a set, to which hosts outside the cluster may add. */
@@ -330,7 +333,6 @@ export class Registry implements RowListener {
   ): Promise<boolean> {
     const maintenance = reason === undefined ? undefined : unhealthy('maintenance', reason);
     if (await this.#change(id, { type: 'maintenance', maintenance }, options)) return true;
-    if (maintenance === undefined && (await this.#forgetMaintenance(id, options))) return true;
     const others = this.#rivals.all(id);
     const other = others.find(isLiving) ?? others[0];
     if (other === undefined) return false;
@@ -354,13 +356,11 @@ export class Registry implements RowListener {
       );
     const reading = this.#withWholeSet(id, given);
     const options = reading ? await reading : given;
-    const mayForget = options.handle === undefined && this.#records.endedInMaintenance(id);
-    if (mayForget && (await this.#forgetMaintenance(id, options))) return true;
-    const deleting =
-      options.handle === undefined ? this.#deletes.delete(id, options) : this.release(id, options);
-    const isDeleted = await deleting;
-    // The client's next put may go to another agent, and must not find the set that has ended.
-    await this.#reconciler.withdrawn(id);
+    const isDeleted = await (options.handle === undefined
+      ? this.#deletes.delete(id, options)
+      : this.release(id, options));
+    // The client's next put may go to another agent, and must not merge with the entity that has ended.
+    await this.#rivals.until(() => !this.#reconciler.isWithdrawingMerge(id), HOST_MS);
     return isDeleted;
   }
 
@@ -393,26 +393,10 @@ export class Registry implements RowListener {
     if (this.#rivals.hasTombstoneOfFormerKey(id)) this.#reconciler.reviewConsulServices();
   }
 
-  /**
-   * Stops leases and checks, and refuses further writes.
-   * @param mayReturn Whether a next start is expected to restore the records.
-   */
-  async close(mayReturn: boolean): Promise<void> {
+  /** Stops leases and checks, and refuses further writes. */
+  close(): Promise<void> {
     this.#reconciler.stop();
-    await this.#records.close();
-    if (mayReturn) this.#reconciler.keepPartsAtClose();
-  }
-
-  /** Resolves to false unless a part of a set has expired in maintenance. */
-  #forgetMaintenance(id: ContactId, options: WriteOptions): Promise<boolean> {
-    return this.#order.run(id, async () => {
-      const ended = this.#records.endedInMaintenance(id);
-      if (ended === undefined) return false;
-      options.authorize?.(ended.contact.contact);
-      this.#preconditions.check(id, options);
-      await this.#records.forgetMaintenance(ended);
-      return true;
-    });
+    return this.#records.close();
   }
 
   /** A condition may name a set as the client has found it. Returns nothing if the write need not wait for a read. */

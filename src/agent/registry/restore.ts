@@ -11,8 +11,7 @@ import { defined } from '../defined.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
 import { consulId, hasConsulId } from './consul-id.js';
 import { digestOf, filledFields, type Given, nextVersion, versionAfter } from './contact-versions.js';
-import type { Parts } from './parts.js';
-import { awaitsProbe, type RegistrationRecord, type Terms } from './record.js';
+import { awaitsProbe, LAPSED_MS, type RegistrationRecord, type Terms } from './record.js';
 import type { Records } from './records.js';
 import { isLiving, type Rivals } from './rivals.js';
 import { type SingleCheck, withCheckList } from './single-check.js';
@@ -29,7 +28,6 @@ export interface RestoreDeps {
   readonly rows: Pick<AgentRows, 'own' | 'rules'>;
   readonly records: Records;
   readonly rivals: Rivals;
-  readonly parts: Parts;
   readonly stamps: Stamps;
   readonly store: Store;
   readonly log: Logger;
@@ -91,11 +89,7 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
   if (stored.contact.service !== undefined) contact.pinParsed();
   // Schema 2 did not mark the services of Consul.
   const mark = !stored.isOfConsul && hasConsulId(stored.contact, host.contact.id) && { isOfConsul: true };
-  const kept = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
-  if (kept.endedAt !== undefined) {
-    await records.restore(kept, false);
-    return isSigned && stored.isStandby ? undefined : host.versions.retract(contact);
-  }
+  const kept = withCheckList({ ...withoutEnd(stored), contact, ...mark }, host.contact.id);
   const isDeleted = rivals.isDeleted(kept);
   const record = isDeleted ? kept : withTrustedStamp(deps, kept);
   const winner = rivals.winnerOver(record);
@@ -110,12 +104,15 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
     const withdrawal = versionAfter(host, record, stored.contact);
     await records.restore({ ...record, contact: versionAfter(host, record, withdrawal.contact) }, true);
   }
-  // The reconciler decides whether a failing part of a set is withdrawn.
-  if (records.get(contact.id) && !stored.isStandby && deps.parts.mayBeGrowOnly(stored.contact)) return;
   // Holders outside the cluster may still have the contact. A standby must not sign a withdrawal, which would
   // end its primary.
   if (host.versions.own(contact.id) === undefined && !(isSigned && stored.isStandby))
     host.versions.retract(contact);
+}
+
+/** Release 0.9.0 stored an ended part of a set as a lapsed record, whose maintenance lasted from `endedAt` on. */
+function withoutEnd({ endedAt, ...stored }: StoredRecord): StoredRecord {
+  return endedAt !== undefined && stored.maintenance ? { ...stored, expiresAt: endedAt + LAPSED_MS } : stored;
 }
 
 /** A record that was written while the clock was far ahead goes behind a rival that has not seen it. */

@@ -10,6 +10,8 @@ import type { SingleCheck } from '../registry/single-check.js';
 /** A record as it is read. Its contact may have an earlier address of the agent. */
 export interface StoredRecord extends Omit<RegistrationRecord, 'contact'>, SingleCheck {
   readonly contact: Contact;
+  /** Written by release 0.9.0 for a part of a set that had ended at this time. */
+  readonly endedAt?: number | undefined;
 }
 
 /** A registration of schema 1. */

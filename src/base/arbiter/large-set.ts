@@ -1,9 +1,11 @@
 // The rules for a large set that a custom arbiter merges; see `dht/arbitration/large-sets.ts`.
 
-import type { LargeSetRules } from '../contracts/arbiter.js';
+import type { ArbiterFunction, LargeSetRules } from '../contracts/arbiter.js';
 import type { Contact } from '../contracts/contact.js';
 import { limits } from '../limits.js';
 import { canonicalJsonOfValid, hasTooManyEntries, isSameJson, jsonBytesOf } from '../wire/json.js';
+import { kindUnder } from './sets.js';
+import { read, unionsOf } from './unions.js';
 
 /** The size of one element, and of the contact without its elements. Any slice of the set then fits into a contact. */
 const PIECE_BYTES = 1_024;
@@ -15,6 +17,18 @@ interface Element {
   readonly path: string;
   readonly key: string | undefined;
   readonly value: unknown;
+}
+
+/** Whether the arbiter has rules for large sets, or a test may find some. */
+export function mayMakeLargeSets({ largeSet, kind }: ArbiterFunction): boolean {
+  return largeSet !== undefined || kind === undefined || kind === 'mergesSets';
+}
+
+/** The arbiter's own rules, or else those for the collections that it unites in a grow-only set. */
+export function largeSetRulesOf(arbiter: ArbiterFunction, contact: Contact): LargeSetRules | undefined {
+  if (arbiter.largeSet !== undefined || !mayMakeLargeSets(arbiter)) return arbiter.largeSet;
+  const paths = kindUnder(arbiter, contact) === 'grow-only' ? unionsOf(arbiter, contact).paths : [];
+  return paths.length > 0 ? largeSetRules(paths) : undefined;
 }
 
 /** `paths` are the dotted paths of the objects or arrays that hold the elements. */
@@ -39,11 +53,7 @@ export function largeSetRules(paths: readonly string[]): LargeSetRules {
     let texts: Set<string> | undefined;
     return elementsOf(part).every((element) => {
       const { path, key, value } = element;
-      if (key !== undefined)
-        return isSameJson(
-          [...path.split('.'), key].reduce((outer, step) => Object(outer)[step], set),
-          value,
-        );
+      if (key !== undefined) return isSameJson(read(set, [...path.split('.'), key]), value);
       texts ??= textsOf(set);
       return texts.has(textOf(element));
     });

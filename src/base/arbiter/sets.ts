@@ -1,15 +1,17 @@
-// Lets an arbiter say which contacts are sets. Its results cannot show that while one host's set contains all
-// the others, because the merge then equals that host's contact.
+// Says what an arbiter makes of a contact: one of several versions, or a part of something that hosts share.
 
+import type { ArbiterFunction } from '../contracts/arbiter.js';
+import type { Contact, ContactKind } from '../contracts/contact.js';
 import { badValue } from '../option-checks.js';
 import { sharedByCopies } from '../package-copies.js';
+import { unionsOf } from './unions.js';
 
 export const UNDECLARED_SET_ADVICE =
-  'the arbiter merges contacts that it does not declare as sets. Use withSets of disgover/plugin, with a test that is true for them. Otherwise a contact that includes all others counts as a winner, and its elements leave with its host';
+  'the arbiter merges contacts that are not known to be sets, so their merge ends with its last host. If they are sets, use withSets of disgover/plugin, with a test that is true for them. If each describes one entity, use compose';
 
 const tests = sharedByCopies('setTests', new WeakMap<object, (value: never) => boolean | undefined>());
 
-/** `withSets` without its options. @throws DisgoverError `ERR_BAD_OPTION`. */
+/** Attaches the test of `withSets` to the function. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function declareSets<Decision extends object>(
   decision: Decision,
   isSet: (value: never) => boolean | undefined,
@@ -24,7 +26,10 @@ export function declareSets<Decision extends object>(
  * end with the response of one holder instead of three.
  */
 export function neverMerges<Decision extends object>(decision: Decision): Decision {
-  return declareSets(decision, () => false);
+  declareSets(decision, () => false);
+  // A frozen function is judged by its test alone.
+  Reflect.set(decision, 'kind', 'picks');
+  return decision;
 }
 
 /** Whether the function declares the value a set. `undefined` if it does not say, or if its test throws. */
@@ -40,4 +45,22 @@ export function declaredSetOf(decision: object, value: unknown): boolean | undef
 /** The answer of the test that `withSets` attached to the function. False if there is none, or it throws. */
 export function isSetOf(decision: object, value: unknown): boolean {
   return declaredSetOf(decision, value) === true;
+}
+
+/** The kind of a contact without leases. An arbiter that does not declare it is tested; see `unions.ts`. */
+export function kindUnder(arbiter: ArbiterFunction, contact: Contact): ContactKind {
+  const isDeclared = declaredSetOf(arbiter, contact);
+  if (isDeclared === false) return 'single';
+  if (arbiter.kind === 'mergesFields') return isDeclared ? 'merged' : 'unknown';
+  if (isDeclared) return 'grow-only';
+  const { paths, isWhole, hasElements } = unionsOf(arbiter, contact);
+  // `arbiterDefaults` may give an empty collection to every contact, even to that of a server.
+  if (hasElements) return isWhole ? 'grow-only' : 'merged';
+  return paths.length > 0 && isWhole ? 'merged' : 'unknown';
+}
+
+/** Whether the arbiter's author should say what this result of a merge is. */
+export function isUndeclaredMerge(arbiter: ArbiterFunction, merge: Contact): boolean {
+  if (arbiter.kind === 'mergesFields' || declaredSetOf(arbiter, merge) !== undefined) return false;
+  return !unionsOf(arbiter, merge).isWhole;
 }

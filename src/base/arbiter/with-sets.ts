@@ -1,4 +1,4 @@
-// How an arbiter declares its sets. It is apart from `sets.ts`, so that a page without sets does not load it.
+// How an arbiter declares its sets.
 
 import { DisgoverError } from '../errors.js';
 import { badValue } from '../option-checks.js';
@@ -8,8 +8,8 @@ import { declareSets } from './sets.js';
 
 export interface SetOptions {
   /**
-   * Gives an arbiter's sets the size of a `gSet`: 900 elements or 28 KiB instead of 3 KiB. It is the dotted path of the
-   * object or array that holds the elements, such as `'data.workers'`, or a list of such paths.
+   * The dotted path of the object or array that holds the elements, such as `'data.workers'`, or a list of such paths. A
+   * set can outgrow 3 KiB only if the node knows this. Default: the collections that the arbiter unites in a test.
    */
   readonly largeSetAt?: string | readonly string[];
 }
@@ -17,8 +17,8 @@ export interface SetOptions {
 /**
  * Attaches a test to an `arbiter` function or to a field rule's `merge`, and returns the function. `isSet`
  * says whether a contact, or the field's value, is a set that the function merges with those of other hosts.
- * Such a contact never displaces another. Without the test, or if it returns `undefined`, a set is known only by a merge
- * that equals neither of its inputs.
+ * Such a contact never displaces another, and lasts until it expires. If `isSet` returns `undefined`, the node tests
+ * the arbiter with the contact, as it does without `withSets`.
  * @throws DisgoverError `ERR_BAD_OPTION`.
  */
 export function withSets<Decision extends object, Value>(
@@ -31,7 +31,7 @@ export function withSets<Decision extends object, Value>(
   checkOptionNames('withSets', options, ['largeSetAt']);
   const { largeSetAt } = options;
   const large = largeSetAt !== undefined && { largeSet: largeSetRules(checkPaths([largeSetAt].flat())) };
-  return Object.assign(declareSets(decision, isSet), { declaresSets: true }, large);
+  return Object.assign(declareSets(decision, isSet), { kind: 'mergesSets', declaresSets: true }, large);
 }
 
 function checkPaths(paths: readonly string[]): readonly string[] {

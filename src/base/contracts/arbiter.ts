@@ -26,6 +26,8 @@ export type ArbiterFunction<Data = unknown> = {
   // Method parameters are bivariant, so your function may declare your own contact type.
   decide(incumbent: Contact<Data> | undefined, candidate: Contact<Data>): Contact<Data>;
 }['decide'] & {
+  /** Set by `neverMerges`, `compose`, `withSets` and `gSet`, in this order. A function without it is tested for sets. */
+  kind?: 'picks' | 'mergesFields' | 'mergesSets' | 'gSet';
   /** Set by `byPrefix`: the function that decides for an id. The node calls that one directly. */
   forId?: (id: string) => ArbiterFunction;
   /** Set by `byPrefix`: the prefixes of its rules, so that `checkArbiter` can try each. */
@@ -143,8 +145,7 @@ export type ArbiterAdmission = {
 
 /**
  * Whether the contact is one host's part of a value that several hosts register under one id, such as a set.
- * Holders answer with the merge of the current parts. A merge of other contacts keeps all that it ever had,
- * until the last host of the id has ended.
+ * Holders answer with the merge of the current parts. A merge of other contacts keeps all that it ever had.
  *
  * A part ends when its host withdraws or replaces it, when it expires, or when another node is found at its
  * host's address.

@@ -58,3 +58,13 @@ export interface ContactArgument<Data = unknown, Id = string | Uint8Array> {
   readonly transport?: Partial<TransportInfo> | readonly Partial<TransportInfo>[];
   readonly [field: string]: unknown;
 }
+
+/**
+ * What an arbiter makes of a contact.
+ * - `single`: one version of an entity, which wins or loses as a whole.
+ * - `grow-only`: a version of a set that only grows, and lasts until it expires.
+ * - `leased`: one host's part of a set with leases, or the union of such parts.
+ * - `merged`: an entity of which some fields are merged. It ends with its last host.
+ * - `unknown`: the arbiter does not say, and was not seen to unite any of its collections.
+ */
+export type ContactKind = 'single' | 'grow-only' | 'leased' | 'merged' | 'unknown';

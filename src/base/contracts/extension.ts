@@ -4,7 +4,7 @@
 import type { DisgoverError, FaultCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import type { IdRules } from './arbiter.js';
-import type { Contact, ContactInput } from './contact.js';
+import type { Contact, ContactInput, ContactKind } from './contact.js';
 import type { Runtime } from './runtime.js';
 
 /** `goodbye`: the peer's node closed. `lost`: the link broke or timed out. `idle`: the session was unused. */
@@ -185,11 +185,15 @@ export interface Versions {
   latest(id: ContactId): Contact | undefined;
   /** Builds the version after `known`, with address and arbiter fields. @throws as `node.register`. */
   next(contact: ContactInput, known: Contact | undefined): PackedContact;
-  /** Whether the arbiter declares the version a set, and its elements have no leases. */
-  isGrowOnlySet(version: PackedContact): boolean;
-  /** Whether the version is a part of a set without leases, of `gSet` or with `largeSetAt`. */
-  outlivesHost(version: PackedContact): boolean;
-  /** If the contact adds to a set without leases, returns the function that reads this set from its holders. */
+  /** What the arbiter makes of the contact, which must not change afterwards. */
+  kindOf(contact: Contact): ContactKind;
+  /** Whether the version adds to a grow-only set, but does not fit into the part that is registered here. */
+  beginsNewPart(version: PackedContact): boolean;
+  /** Adds an earlier part of this node to the grow-only set that it hosts, and has the holders checked for it. */
+  addToSet(version: PackedContact): void;
+  /** If the version is one of a grow-only set, later finds of this node have its elements until the set expires. */
+  rememberRead(version: PackedContact): void;
+  /** If the contact adds to a grow-only set, returns the function that reads this set from its holders. */
   readerOfSet(
     contact: ContactInput & { readonly id: ContactId },
   ): (() => Promise<Contact | undefined>) | undefined;
@@ -209,8 +213,6 @@ export interface Versions {
   reinstate(id: ContactId): void;
   /** Ends the registration at once, and notifies the holders in the background. `onDone` is as for `announce`. */
   withdraw(id: ContactId, onDone?: () => void): void;
-  /** Exempts the registration from the withdrawals of `node.close`, which is about to be called. */
-  keepAtClose(id: ContactId): void;
   /** Withdraws a version that an earlier process of this node announced. */
   retract(contact: PackedContact): void;
 }

@@ -6,13 +6,16 @@ import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
 import { nameFlag, targetOf } from '../input/flags.js';
 import { idText } from '../output/contact-text.js';
-import { missAtAgent, notFound } from '../output/miss.js';
+import { NegativeAnswer } from '../output/failure.js';
+import { missAtAgent, notFound, unlessRefused } from '../output/miss.js';
 import { askOnlyAgent } from '../requests/question.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
   readonly all?: boolean;
 }
+
+const SET_REMAINS = 'the set remains with all its elements until no host has renewed it for its lifetime';
 
 export function define(command: Command, context: Context): void {
   command
@@ -24,10 +27,19 @@ export function define(command: Command, context: Context): void {
     .option('--all', "of a set: end all clients of this agent's part, also those that renew it");
   addAgentFlags(command).action(async (id: string | undefined, { name, all, ...flags }: Flags) => {
     const target = targetOf(id, name);
+    let setRemains = false;
+    const onSetRemains = () => {
+      setRemains = true;
+    };
     await askOnlyAgent(flags, context, async (agent, call) => {
-      if (!(await agent.deregister(target, { ...call, all })))
-        throw notFound(target, await missAtAgent(agent, target, call));
+      if (await agent.deregister(target, { ...call, all, onSetRemains })) return;
+      // The agent would have withdrawn any other contact that it finds, or said why not.
+      if (await unlessRefused(agent.find(target, call)))
+        throw new NegativeAnswer('NOT_FOUND', `this agent has no part of ${idText(target)}; ${SET_REMAINS}`);
+      throw notFound(target, await missAtAgent(agent, target, call));
     });
-    context.output.result({ id: target }, () => [`withdrawn ${idText(target)}`]);
+    context.output.result({ id: target, ...(setRemains ? { setRemains } : {}) }, () => [
+      setRemains ? `withdrawn a part of ${idText(target)}; ${SET_REMAINS}` : `withdrawn ${idText(target)}`,
+    ]);
   });
 }

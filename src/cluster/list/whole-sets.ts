@@ -1,18 +1,13 @@
-// Gives the readers of the list the whole of each set without leases.
+// Gives the readers of the list the whole of each grow-only set, and of each other merge.
 //
 // Problem: the directory has only the parts of healthy members. The elements of other hosts are only at the holders.
 //
-// So from the time that a live member has a part, the set is followed: its value for readers is the merge of the parts
-// that have been listed with what finds return. `set-reads.ts` schedules these finds. The set ends when no part is listed
-// and a find returns nothing. With other arbiters than those of large sets, one member's contact may describe one server. It
-// ends with that part, like any contact.
+// So from the time that a live member has a part, the set is followed: its value for readers is what finds return, with
+// the parts that have been listed since. `set-reads.ts` schedules these finds. A grow-only set ends when it has expired, so
+// that a find returns nothing. Any other merge describes one entity, and ends with its last listed part.
 //
-// Invariant: the value only grows while the set lives, and is marked as partial until a find has succeeded.
-//
-// A find may return less than the value for two reasons: the holders lag or are cut off, or the set was deleted and its name
-// is used again. Witnesses tell these apart. They are the live rows at the last find that returned the whole value. A set
-// lasts as long as any host, so while one of these rows is unchanged, it is the same set, and the result is merged in.
-// Without a witness, the result replaces the value, which is then only as reliable as a find.
+// Invariant: a grow-only set only grows until it expires, and is marked as partial until a find has succeeded. That holds
+// because each listed part also goes into the node's cache, which its finds never fall behind.
 
 import type { FindOptions } from '../../base/call-options.js';
 import type { Contact } from '../../base/contracts/contact.js';
@@ -28,7 +23,7 @@ export type FindSet = (id: ContactId, options: FindOptions) => Promise<Contact |
 
 export interface WholeSetsDeps {
   readonly host: () => NodeExtensionHost;
-  readonly directory: Pick<Directory, 'find' | 'isMerge' | 'listings'>;
+  readonly directory: Pick<Directory, 'find' | 'listings'>;
   readonly memberCount: () => number;
   readonly find: FindSet;
   /** A find has changed a value, or has shown that it is whole. */
@@ -37,10 +32,6 @@ export interface WholeSetsDeps {
 
 interface FollowedSet {
   value: EncodedContact | undefined;
-  /** Whether the value was one member's part at its last change. */
-  isOnePart: boolean;
-  /** At most one for each member. */
-  witnesses: readonly EncodedContact[];
   /** Counts the changes of the set's rows. */
   changes: number;
 }
@@ -95,8 +86,7 @@ export class WholeSets {
     const { id, contact: listed } = change;
     const known = this.get(id);
     const before = known ?? change.before;
-    const isSet =
-      listed === undefined ? known !== undefined && !this.#endsAtOnce(id, known) : this.#isSet(listed);
+    const isSet = this.#isGrowOnly(known) || (listed !== undefined && this.#isFollowed(listed));
     if (!isSet) {
       this.#forget(id);
       return known === undefined ? change : { id, before, contact: listed };
@@ -104,6 +94,9 @@ export class WholeSets {
     if (known === undefined) this.#partial.add(id);
     const set = this.#follow(id);
     if (set === undefined) return change;
+    // The known value may have expired since it was read.
+    if (listed !== undefined && this.#unlisted.has(id) && !this.#isStopped) this.#reads.request(id);
+    if (listed !== undefined) this.#deps.host().versions.rememberRead(listed);
     this.#setValue(id, set, this.#merge(listed, known));
     return { id, before, contact: set.value };
   }
@@ -113,28 +106,28 @@ export class WholeSets {
     const listed = this.#deps.directory.find(id);
     const set = this.#sets.get(id);
     if (set === undefined) {
-      if (listed === undefined && this.#liveRows(id).some((row) => this.#isSet(row))) this.#follow(id);
+      if (listed === undefined && this.#liveRows(id).some((row) => this.#isFollowed(row))) this.#follow(id);
       return;
     }
     set.changes++;
-    const isAllListed = listed !== undefined && set.value?.equals(listed);
-    const mayHaveEnded = listed === undefined || !(isAllListed || this.#hasWitness(id, set));
+    const mayHaveEnded =
+      !this.#isGrowOnly(set.value) && (listed === undefined || !areEqual(set.value, listed));
     if ((mayHaveEnded || this.#partial.has(id)) && !this.#isStopped) this.#reads.request(id);
   }
 
-  #isSet(contact: EncodedContact): boolean {
-    return this.#deps.host().versions.isGrowOnlySet(contact);
+  #isFollowed({ contact }: EncodedContact): boolean {
+    const kind = this.#deps.host().versions.kindOf(contact);
+    return kind === 'grow-only' || kind === 'merged';
   }
 
-  /** Whether a set that has lost its last listed part ends without a find. */
-  #endsAtOnce(id: ContactId, value: EncodedContact): boolean {
-    return this.#sets.get(id)?.isOnePart === true && !this.#deps.host().versions.outlivesHost(value);
+  #isGrowOnly(value: EncodedContact | undefined): boolean {
+    return value !== undefined && this.#deps.host().versions.kindOf(value.contact) === 'grow-only';
   }
 
   /** `undefined` if there is no room for another set. */
   #follow(id: ContactId): FollowedSet | undefined {
     if (!this.#sets.has(id) && this.#sets.size < MAX_FOLLOWED_SETS && !this.#isStopped) {
-      this.#sets.set(id, { value: undefined, isOnePart: false, witnesses: [], changes: 0 });
+      this.#sets.set(id, { value: undefined, changes: 0 });
       this.#reads.request(id);
     }
     return this.#sets.get(id);
@@ -148,24 +141,18 @@ export class WholeSets {
   }
 
   async #read(id: ContactId): Promise<void> {
-    const { directory, onFound } = this.#deps;
+    const { directory, find, onFound } = this.#deps;
     const set = this.#sets.get(id) as FollowedSet;
     const { changes } = set;
-    const contact = await this.#find(id);
+    const contact = await find(id, { fresh: true, maxAgeMs: limits.cacheMs });
     if (this.#sets.get(id) !== set || this.#isStopped) return;
     const found = this.#merge(directory.find(id), contact && EncodedContact.from(contact));
     const before = set.value;
     const wasPartial = this.#partial.delete(id);
-    const merged = this.#merge(before, found);
-    const isWhole = areEqual(merged, found);
     // If rows have changed during the find, its result may be outdated.
-    const isCurrent = set.changes === changes;
-    if (!isWhole && !isCurrent) this.#reads.request(id);
-    const isSameSet = !isCurrent || (found !== undefined && this.#hasWitness(id, set));
-    const value = isSameSet ? merged : found;
-    const rows = this.#liveRows(id);
-    if (isCurrent && areEqual(value, found)) set.witnesses = rows;
-    const isKept = value === undefined ? rows.length > 0 : rows.length > 0 || this.#isSet(value);
+    const value = set.changes === changes ? found : this.#merge(before, found);
+    if (!areEqual(value, found)) this.#reads.request(id);
+    const isKept = this.#isGrowOnly(value) || this.#liveRows(id).length > 0;
     if (isKept) this.#setValue(id, set, value);
     else this.#forget(id);
     const shown = this.get(id);
@@ -173,23 +160,12 @@ export class WholeSets {
     shown?.forgetParsed();
   }
 
-  /** A listed part shows that the set has a host. Without one, the holders must ask its hosts. */
-  #find(id: ContactId): Promise<Contact | undefined> {
-    const { directory, find } = this.#deps;
-    return find(id, { fresh: true, maxAgeMs: directory.find(id) === undefined ? 0 : limits.cacheMs });
-  }
-
   #setValue(id: ContactId, set: FollowedSet, value: EncodedContact | undefined): void {
     const { directory } = this.#deps;
     const listed = directory.find(id);
     set.value = value;
-    set.isOnePart = listed !== undefined && areEqual(value, listed) && !directory.isMerge(listed);
     if (value !== undefined && listed === undefined) this.#unlisted.add(id);
     else this.#unlisted.delete(id);
-  }
-
-  #hasWitness(id: ContactId, { witnesses }: FollowedSet): boolean {
-    return this.#liveRows(id).some((row) => witnesses.some((witness) => witness.equals(row)));
   }
 
   /** The parts that live members host, healthy or not. */

@@ -1,5 +1,5 @@
 // A large set is a merge that has outgrown the limits of a contact: up to 32 KiB and 1,024 elements. It comes from
-// `gSet`, or from a custom arbiter that has told `withSets` where its elements are.
+// `gSet`, or from a custom arbiter whose elements the node can find: by `largeSetAt`, or by a test.
 //
 // Problem: a contact must fit into the optional parts of a message and into a row of a cluster. But a pool of workers
 // needs more room.
@@ -11,6 +11,7 @@
 // Invariant: a large set is never a registration, and it travels only as the `exact` of a response that was asked for
 // it. An abridged set is a subset of the whole, so merging the two loses nothing.
 
+import { largeSetRulesOf, mayMakeLargeSets } from '../../base/arbiter/large-set.js';
 import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { ArbiterFunction, LargeSetRules } from '../../base/contracts/arbiter.js';
 import { Refusal } from '../../base/errors.js';
@@ -20,21 +21,39 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 
 export class LargeSets {
   readonly #arbiter: ArbiterFunction;
+  readonly #isLeasedSet: (contact: EncodedContact) => boolean;
   /** A holder abridges the same set for many responses in a row. */
   #last: { readonly whole: Uint8Array; readonly abridged: EncodedContact } | undefined;
 
-  constructor(arbiter: ArbiterFunction) {
+  constructor(arbiter: ArbiterFunction, isLeasedSet: (contact: EncodedContact) => boolean) {
     this.#arbiter = arbiter;
+    this.#isLeasedSet = isLeasedSet;
   }
 
-  /** `undefined` if the id's arbiter makes no large sets. */
-  rulesOf(id: string): LargeSetRules | undefined {
-    return arbiterFor(this.#arbiter, id).largeSet;
+  /** False if no contact of the id can be a large set. */
+  mayBeLarge(id: string): boolean {
+    return mayMakeLargeSets(arbiterFor(this.#arbiter, id));
+  }
+
+  /** `undefined` if the contact cannot grow into a large set. It must parse. */
+  rulesOf(encoded: EncodedContact): LargeSetRules | undefined {
+    const arbiter = arbiterFor(this.#arbiter, encoded.id);
+    return (
+      arbiter.largeSet ?? (this.#isLeasedSet(encoded) ? undefined : largeSetRulesOf(arbiter, encoded.contact))
+    );
+  }
+
+  /** Encodes a result of the id's arbiter, within the limits that apply to it. */
+  encode(result: object, id: string): EncodedContact | Refusal {
+    if (!this.mayBeLarge(id)) return EncodedContact.encode(result);
+    const encoded = EncodedContact.encodeMerge(result);
+    const isAllowed = encoded instanceof Refusal || !encoded.isLarge || this.rulesOf(encoded) !== undefined;
+    return isAllowed ? encoded : EncodedContact.encode(result);
   }
 
   /** Why a large contact from a peer is no set of our arbiter, if it is none. The contact must parse. */
   refusalOf(large: EncodedContact): Refusal | undefined {
-    const custom = this.rulesOf(large.id)?.custom;
+    const custom = this.rulesOf(large)?.custom;
     if (custom ? !custom.excessOf(large.contact) : !this.abridge(large).isLarge) return undefined;
     return new Refusal('CONTACT_TOO_LARGE', `only a set may exceed ${limits.contactBytes} B`);
   }
@@ -46,7 +65,7 @@ export class LargeSets {
 
   /** The merge for a node that does not read large sets. It is unchanged if the arbiter makes none. */
   abridge(merge: EncodedContact): EncodedContact {
-    const rules = this.rulesOf(merge.id);
+    const rules = merge.isLarge ? this.rulesOf(merge) : arbiterFor(this.#arbiter, merge.id).largeSet;
     if (rules === undefined || (rules.custom && !merge.isLarge)) return merge;
     if (this.#last === undefined || !equalBytes(this.#last.whole, merge.bytes)) {
       const abridged = EncodedContact.encode(rules.abridged.arbiter(undefined, merge.contact));

@@ -45,5 +45,5 @@ function arbitrateAlone(arbitration: Arbitration, contact: EncodedContact): Enco
 
 /** A merge that already covers a new contact comes back from the arbiter unchanged, like a winner. */
 function isMerge(arbitration: Arbitration, { contact, sent }: KnownNode): boolean {
-  return arbitration.isSet(contact) || !contact.equals(arbitrateAlone(arbitration, sent));
+  return arbitration.isShared(contact) || !contact.equals(arbitrateAlone(arbitration, sent));
 }

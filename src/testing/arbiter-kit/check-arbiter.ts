@@ -54,7 +54,7 @@ const MAX_MS = 3_600_000;
  * - *idempotent*, *commutative*, *associative*: repetition, order and grouping make no difference.
  * - *monotone*, *newer*: a replaced contact does not come back, and the later version wins.
  * - *parts*: `arbiterParts` is also true of merged parts.
- * - *slices*: a set that is declared with `largeSetAt` can be sent in slices. All laws are also tried at its full size.
+ * - *slices*: a set that may outgrow 3 KiB can be sent in slices. All laws are also tried at its full size.
  *
  * The check also fails if the arbiter declares sets and has never merged two. The report then says which sample it needs.
  *
@@ -90,9 +90,12 @@ export function checkArbiter(
       writeOnce: subject.samples.some(hasSet) ? writeOnce : undefined,
       isLate: () => runtime.now() >= until,
     };
-    const found = search(subject, settings);
-    searched.push({ found, subject });
+    let found = search(subject, settings);
     suggested = suggestWriteOnce(subject, found, settings);
+    // A plain union of objects is the usual grow-only set. The report states what it assumes.
+    if (!strict && suggested !== undefined && subject.isSeenToUnite(suggested))
+      [found, suggested] = [search(subject, { ...settings, writeOnce: suggested }), undefined];
+    searched.push({ found, subject });
     if (brokenOf(found).length > 0) break;
     dropped ??= droppedUpdateOf(subject, found, settings.isLate);
   }

@@ -1,4 +1,4 @@
-// Tries the laws on sets that only a merge can hold, for an arbiter that asks for them with `largeSetAt`.
+// Tries the laws on sets that only a merge can hold, for a custom arbiter whose elements a node can find.
 
 import type { ArbiterFunction, CustomSetRules, LargeSetRules } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
@@ -71,7 +71,7 @@ export const lawOfSlices = (
   name: 'slices',
   rule: 'A slice of a large set, which has some of its elements and all its other fields, removes no element. All slices together give the set.',
   consequence:
-    'Nodes send a large set in slices, so it would lose elements. Do not use largeSetAt with this arbiter.',
+    'Nodes send a large set in slices, so it would lose elements. Merge each element by itself, or keep the set below 3 KiB.',
   size: 1,
   counterexample(arbiter, [a = '']) {
     const decide = decideBy(arbiter);

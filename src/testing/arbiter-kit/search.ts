@@ -146,7 +146,7 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
 
   /** No host can register a large set, so the arbiter itself builds them. They are not shrunk. */
   function lookAtLargeSets(): void {
-    const rules = arbiter.largeSet;
+    const rules = subject.largeSetRules;
     if (rules?.custom === undefined) return;
     const laws = [...lawsOfResults, ...lawsOfOrder, lawOfSlices(rules, rules.custom)];
     for (const given of rules.custom.paths.flatMap((path) => hostsOfLargeSets(subject.samples, path))) {

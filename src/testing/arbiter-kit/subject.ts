@@ -1,12 +1,15 @@
 // The arbiter under test for one id, its sample contacts, and the defaults that registration fills in.
 
+import { largeSetRulesOf } from '../../base/arbiter/large-set.js';
 import { admissionFor, arbiterFor } from '../../base/arbiter/rules.js';
-import { isSetOf } from '../../base/arbiter/sets.js';
+import { isSetOf, isUndeclaredMerge } from '../../base/arbiter/sets.js';
 import { canonicalText } from '../../base/arbiter/text.js';
+import { unionsOf } from '../../base/arbiter/unions.js';
 import type {
   Arbiter,
   ArbiterFunction,
   ArbiterParts,
+  LargeSetRules,
   RegistrationContext,
   SharedArbiter,
 } from '../../base/contracts/arbiter.js';
@@ -134,14 +137,32 @@ export class Subject {
     }
   }
 
-  /** Whether the arbiter merges the first two contacts into one that it does not declare as a set. */
+  /** The rules that a node would apply to the first sample that can grow into a large set. */
+  get largeSetRules(): LargeSetRules | undefined {
+    const growing = this.#registeredSamples().filter((contact) => !this.isPart?.(contact));
+    return this.arbiter.largeSet ?? growing.map((one) => largeSetRulesOf(this.arbiter, one)).find(Boolean);
+  }
+
+  /** Whether the arbiter declares nothing, and a node would find by its test that it unites the collection at the path. */
+  isSeenToUnite(path: string): boolean {
+    const unites = (contact: Contact) => unionsOf(this.arbiter, contact).paths.includes(path);
+    return this.arbiter.kind === undefined && this.#registeredSamples().some(unites);
+  }
+
+  #registeredSamples(): readonly Contact[] {
+    return this.samples.flatMap((sample) => this.registerAll([sample]) ?? []).map((text) => JSON.parse(text));
+  }
+
+  /** Whether the arbiter merges the first two contacts into one of which a node would warn. */
   mergesIntoUndeclaredSet([a = '', b = '']: readonly Text[]): boolean {
     const decide = decideBy(this.arbiter);
     const result = orRefusal(() => {
       const merged = decide(a, b);
       return [a, b, decide(undefined, a), decide(undefined, b)].includes(merged) ? undefined : merged;
     });
-    return typeof result === 'string' && !this.isSet(result);
+    return (
+      typeof result === 'string' && !this.isSet(result) && isUndeclaredMerge(this.arbiter, JSON.parse(result))
+    );
   }
 
   /** Whether the contact is declared a set, or a part of one. */

@@ -1,5 +1,6 @@
 // Calls the arbiter as the engine does: it passes copies and validates the result.
 
+import { largeSetRulesOf } from '../../base/arbiter/large-set.js';
 import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
@@ -35,7 +36,7 @@ export function decideBy(arbiter: ArbiterFunction, globals = USUAL, isReversed =
     const arriving = copyOf(candidate);
     const { id } = arriving;
     const result = within(globals, () => call(arbiter, before, arriving));
-    return textOfResult(result, id, [candidate, incumbent], arbiterFor(arbiter, id).largeSet !== undefined);
+    return textOfResult(result, id, [candidate, incumbent], arbiterFor(arbiter, id));
   };
 }
 
@@ -52,14 +53,16 @@ function textOfResult(
   result: unknown,
   id: string,
   known: readonly (Text | undefined)[],
-  mayBeLarge: boolean,
+  arbiter: ArbiterFunction,
 ): Text {
   if (catchRejection(result)) throw new Refusal('ARBITER_BAD_RESULT', 'returns a promise');
   if (typeof result !== 'object' || result === null)
     throw new Refusal('ARBITER_BAD_RESULT', `returns ${typeName(result)}`);
   const text = canonicalJson(result);
   if (known.includes(text as Text)) return text as Text;
-  const encoded = mayBeLarge ? EncodedContact.encodeMerge(result) : EncodedContact.encode(result);
+  const merge = EncodedContact.encodeMerge(result);
+  const isAllowed = merge instanceof Refusal || !merge.isLarge || largeSetRulesOf(arbiter, merge.contact);
+  const encoded = isAllowed ? merge : EncodedContact.encode(result);
   if (encoded instanceof Refusal)
     throw new Refusal('ARBITER_BAD_RESULT', `returns no contact: ${encoded.detail}`);
   if (encoded.id !== id) throw new Refusal('BAD_ID', `returns the id ${encoded.id}`);

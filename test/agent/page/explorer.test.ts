@@ -227,13 +227,25 @@ describe('the explorer', () => {
         expect(data).to.eql({ workers: ['ada', 'grace'] });
     });
 
+  it('runs a plain function that merges sets, and has no warning', async () => {
+    const source = `function arbiter(incumbent, candidate) {
+      if (!incumbent?.data?.workers) return candidate;
+      if (!candidate.data?.workers) return incumbent;
+      const workers = Object.assign(incumbent.data.workers, candidate.data.workers);
+      return { id: incumbent.id, data: { workers } };
+    }`;
+    for (const { data } of await paste(source, { workers: { ada: 1 } }, { workers: { grace: 2 } }))
+      expect(data).to.eql({ workers: { ada: 1, grace: 2 } });
+    expect((await page.getByRole('alert').allTextContents()).join('')).to.equal('');
+  });
+
   it('says that it has not tried the merge if the contacts are not two sets', async () => {
     await paste(sample('merging-arbiter'), { workers: ['ada'] }, { port: 80 });
     await page.getByRole('alert').getByText('The merge was not tried').waitFor();
   });
 
   for (const [title, source, expected] of [
-    ['a set with leases', sample('shared-set'), '"workers":["a","b"]'],
+    ['a set', sample('shared-set'), '"workers":["a","b"]'],
     ['signed()', sample('signed-node'), '"signature"'],
     ['byPrefix()', sample('prefix-arbiter'), '"vectorClock"'],
     ['lastWriteWins()', 'lastWriteWins()', '"timestamp"'],

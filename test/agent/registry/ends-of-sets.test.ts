@@ -1,10 +1,11 @@
 // @slow
-// A set ends when its last part does: no earlier, and for good.
+// A grow-only set outlives its last part, and ends only when it expires. Any other merge ends with its hosts.
 
 import { expect } from 'chai';
 import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
 import { union } from '../../../arbiters/union.js';
+import { wallClock } from '../../../src/base/runtime/wall-clock.js';
 import { type Contact, Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
 import { type ArbiterFunction, vectorClock, withSets } from '../../../src/plugin.js';
 import { memory } from '../../../transports/memory/index.js';
@@ -14,6 +15,7 @@ import { asLargePool, isPool, mergeWorkers, namesIn } from '../../support/worker
 
 const PATH = '/v1/names/pool';
 const NOT_FOUND = '404 ERR_CONTACT_NOT_FOUND';
+const LIFETIME_MS = 3_600_000;
 type Arbiter = () => Partial<DisgoverOptions>;
 
 const declared = (merge: ArbiterFunction) => ({
@@ -26,9 +28,14 @@ const custom: Record<string, Arbiter> = {
   'a declared set that yields to other contacts': () =>
     declared((a, b) => (isPool(b) ? mergeWorkers(a, b) : b)),
 };
+const composed = () => compose({ rest: vectorClock(), fields: { 'data.workers': union() } });
 const arbiters: Record<string, Arbiter> = {
   gSet: () => gSet({ path: 'workers' }),
-  union: () => compose({ rest: vectorClock(), fields: { 'data.workers': union() } }),
+  'a declared union': () => {
+    const { arbiter, arbiterDefaults } = composed();
+    return { arbiter: withSets(arbiter, isPool), arbiterDefaults };
+  },
+  'a plain function': () => ({ ...vectorClock(), arbiter: (a, b) => mergeWorkers(a, b) }),
   ...custom,
 };
 
@@ -69,47 +76,92 @@ for (const [name, node] of Object.entries(arbiters))
       await expectEverywhere(told, 'a,b');
     });
 
-    fact('takes the set along if its agent stops for good', async (told) => {
+    fact('leaves the set behind if its agent stops for good', async (told) => {
       await leaveToLastHost(told);
       await told.a.stop('close', { graceMs: 0 });
-      expect(await read(told.c)).to.equal(NOT_FOUND);
+      await told.sleep(60_000);
+      expect(await read(told.c)).to.equal('a,b');
+      expect(namesIn(told.c.cluster.get({ name: 'pool' }))).to.deep.equal(['a', 'b']);
     });
 
-    for (const next of ['a', 'b'] as const)
-      fact(`is followed by a new set if ${next} puts right after the delete`, async (told) => {
-        await leaveToLastHost(told);
-        await expectEverywhere(told, 'a,b');
-        expect(outcome(await remove(told.a, 'pool'))).to.equal(204);
-        expect(namesIn((await add(told[next], 'new')).json)).to.deep.equal(['new']);
-        await told.sleep(30_000);
-        await expectEverywhere(told, 'new');
-      });
-
-    fact('is followed by a new set if a put comes right after its expiry', async (told) => {
-      const { a, sleep } = told;
-      await leaveToLastHost(told, { ttl: 10 });
-      for (let ms = 0; ms < 10_000 && a.agent.registry.size > 0; ms++) await sleep(1);
-      await add(a, 'new');
-      await sleep(30_000);
-      await expectEverywhere(told, 'new');
+    fact('is deleted with a response that says that the set remains', async (told) => {
+      await leaveToLastHost(told);
+      const { status, headers } = await remove(told.a, 'pool');
+      expect([status, headers.get('x-disgover-set-remains')]).to.deep.equal([204, 'true']);
+      await expectEverywhere(told, 'a,b');
+      expect((await remove(told.a, 'pool')).json.message).to.include('never deleted');
+      expect(namesIn((await add(told.b, 'new')).json)).to.deep.equal(['a', 'b', 'new']);
     });
 
     for (const end of ['is deleted', 'expires'])
       for (const side of ['alone', 'with one holder'])
-        fact(`ends if it ${end} while its agent is cut off ${side}, and then restarts`, async (told) => {
-          const { world, a, b, c, sleep } = told;
-          await leaveToLastHost(told, end === 'expires' ? { ttl: 15 } : {});
-          const heal = side === 'alone' ? world.partition([a], [b, c]) : world.partition([a, b], [c]);
-          if (end === 'is deleted') expect(outcome(await remove(a, 'pool'))).to.equal(204);
-          await sleep(20_000);
-          await restart(a, 'power cut');
-          await restart(a, 'close');
-          heal();
-          await sleep(90_000);
-          await expectEverywhere(told, NOT_FOUND);
-          expect(outcome(await remove(b, 'pool'))).to.equal(NOT_FOUND);
-        });
+        fact(
+          `leaves the set whole if it ${end} while its agent is cut off ${side}, and then restarts`,
+          async (told) => {
+            const { world, a, b, c, sleep } = told;
+            await leaveToLastHost(told, end === 'expires' ? { ttl: 15 } : {});
+            const heal = side === 'alone' ? world.partition([a], [b, c]) : world.partition([a, b], [c]);
+            if (end === 'is deleted') expect(outcome(await remove(a, 'pool'))).to.equal(204);
+            await sleep(20_000);
+            await restart(a, 'power cut');
+            await restart(a, 'close');
+            heal();
+            await sleep(90_000);
+            await expectEverywhere(told, 'a,b');
+            expect(outcome(await remove(b, 'pool'))).to.equal(NOT_FOUND);
+          },
+        );
   });
+
+describe('a set without parts', () => {
+  it(
+    'expires at each agent and in each list, and the next set of its name has none of its elements',
+    story(
+      async (told) => {
+        const { world, a, b, sleep } = told;
+        await leaveToLastHost(told);
+        await remove(a, 'pool');
+        await sleep(LIFETIME_MS - 60_000);
+        await expectEverywhere(told, 'a,b');
+        await sleep(80_000);
+        await expectEverywhere(told, NOT_FOUND);
+        for (const { cluster } of world.machines) expect(cluster.get({ name: 'pool' })).to.equal(undefined);
+        await add(b, 'new');
+        await expectEverywhere(told, 'new');
+      },
+      { node: arbiters.gSet as Arbiter },
+    ),
+  );
+});
+
+describe('a server whose tags compose merges', () => {
+  const fact = (title: string, tell: (told: Story) => Promise<void>) =>
+    it(title, story(tell, { node: composed }));
+
+  fact('ends if its agent stops for good', async (told) => {
+    await leaveToLastHost(told);
+    await expectEverywhere(told, 'a,b');
+    await told.a.stop('close', { graceMs: 0 });
+    expect(await read(told.c)).to.equal(NOT_FOUND);
+  });
+
+  fact('is hidden while it is in maintenance', async (told) => {
+    await leaveToLastHost(told);
+    await told.a.ask('PUT', `${PATH}/maintenance`);
+    await told.sleep(2_000);
+    await expectEverywhere(told, NOT_FOUND);
+  });
+
+  for (const next of ['a', 'b'] as const)
+    fact(`has none of its former tags if ${next} puts it right after its delete`, async (told) => {
+      await leaveToLastHost(told);
+      const { status, headers } = await remove(told.a, 'pool');
+      expect([status, headers.get('x-disgover-set-remains')]).to.deep.equal([204, null]);
+      await add(told[next], 'new');
+      await told.sleep(30_000);
+      await expectEverywhere(told, 'new');
+    });
+});
 
 for (const name of ['gSet', 'a declared set'])
   describe(`the clients of ${name}`, () => {
@@ -133,27 +185,31 @@ for (const name of ['gSet', 'a declared set'])
         await sleep(120_000);
         await a.start();
         await sleep(5_000);
-        await expectEverywhere(told, 'a,b');
+        expect(a.agent.registry.size).to.equal(1);
         await sleep(10_000);
-        await expectEverywhere(told, NOT_FOUND);
+        expect(a.agent.registry.size).to.equal(0);
+        await expectEverywhere(told, 'a,b');
       });
 
-    fact('expire in maintenance, and leave only the mode behind', async (told) => {
-      const { world, a, sleep } = told;
-      await leaveToLastHost(told, { ttl: 10 });
-      await a.ask('PUT', `${PATH}/maintenance`);
-      await sleep(15_000);
-      await expectEverywhere(told, NOT_FOUND);
-      for (const { cluster } of world.machines) expect(cluster.get({ name: 'pool' })).to.equal(undefined);
-      await restart(a);
-      expect(namesIn((await add(a, 'new', { ttl: 10 })).json)).to.deep.equal(['new']);
-      const modes = () => [...a.agent.registry.records()].map(({ maintenance }) => maintenance?.status);
-      expect(modes()).to.deep.equal(['maintenance']);
-      await sleep(15_000);
-      expect(outcome(await a.ask('DELETE', `${PATH}/maintenance`))).to.equal(204);
-      await add(a, 'new');
-      expect(modes()).to.deep.equal([undefined]);
-    });
+    fact(
+      'that expire in maintenance no longer renew the set, and leave only the mode behind',
+      async (told) => {
+        const { world, a, sleep } = told;
+        await leaveToLastHost(told, { ttl: 10 });
+        await a.ask('PUT', `${PATH}/maintenance`);
+        await sleep(LIFETIME_MS + 30_000);
+        await expectEverywhere(told, NOT_FOUND);
+        for (const { cluster } of world.machines) expect(cluster.get({ name: 'pool' })).to.equal(undefined);
+        await restart(a);
+        expect(namesIn((await add(a, 'new', { ttl: 10 })).json)).to.deep.equal(['new']);
+        const modes = () => [...a.agent.registry.records()].map(({ maintenance }) => maintenance?.status);
+        expect(modes()).to.deep.equal(['maintenance']);
+        await sleep(15_000);
+        expect(outcome(await a.ask('DELETE', `${PATH}/maintenance`))).to.equal(204);
+        await add(a, 'new');
+        expect(modes()).to.deep.equal([undefined]);
+      },
+    );
   });
 
 describe('jobs at an agent that is cut off from the keeper of their sets', () => {
@@ -161,7 +217,7 @@ describe('jobs at an agent that is cut off from the keeper of their sets', () =>
   for (const size of [1, 2])
     for (const cutMs of size === 1 ? [0, 60_000] : [0, 4_000, 6_000, 8_000, 60_000])
       it(
-        `lose no element on a side of ${size}, ${cutMs} ms into the partition, and do not keep the sets`,
+        `lose no element on a side of ${size}, ${cutMs} ms into the partition`,
         story(
           async ({ world, a, b, c, sleep }) => {
             for (let i = 0; i < 3; i++) await world.add();
@@ -184,12 +240,8 @@ describe('jobs at an agent that is cut off from the keeper of their sets', () =>
             await sleep(2_000);
             heal();
             await sleep(90_000);
-            for (const name of names) {
+            for (const name of names)
               expect(namesIn((await find(name)).json).join(), name).to.equal('job1,job2,keeper');
-              await remove(b, name);
-            }
-            await sleep(30_000);
-            for (const name of names) expect(outcome(await find(name)), name).to.equal(NOT_FOUND);
           },
           { node: () => ({ ...gSet({ path: 'workers' }), replicas: 3 }) },
         ),
@@ -216,62 +268,50 @@ describe("jobs at an agent, after the agent of their set's keeper has crashed", 
   );
 });
 
-describe('a set whose holders have to be looked up', () => {
-  for (const end of ['delete', 'expiry'])
-    it(
-      `starts anew with a put right after the ${end} of its last part`,
-      story(
-        async (told) => {
-          const { world, a, sleep } = told;
-          for (let i = 0; i < 6; i++) await world.add();
-          await leaveToLastHost(told, { ttl: 10 });
-          if (end === 'delete') await remove(a, 'pool');
-          for (let ms = 0; ms < 10_000 && a.agent.registry.size > 0; ms++) await sleep(1);
-          await add(a, 'new');
-          await sleep(30_000);
-          await expectEverywhere(told, 'new');
-        },
-        { node: () => ({ ...gSet({ path: 'workers' }), k: 3, replicas: 3 }) },
-      ),
-    );
-});
-
-describe('a part that has ended', () => {
+describe('a part that release 0.9.0 has stored as ended', () => {
   const node = arbiters.gSet as Arbiter;
   const storedAt = ({ agent }: Machine) => [...agent.store.records()].flat();
 
+  /** Leaves the store as that release did, some time after the part's lease has ended. */
+  async function storeAsEnded({ a, world }: Story, agoMs: number): Promise<void> {
+    const [record] = a.agent.registry.records();
+    const endedAt = wallClock(world.runtime) - agoMs;
+    const ended = { ...record, ttl: 5, expiresAt: 0, isLapsed: true, endedAt };
+    await a.agent.store.save(idOf('pool'), ended as never);
+    await restart(a, 'kill');
+  }
+
   it(
-    'does not return in a grace period, and leaves the disk when the holders have forgotten it',
+    'is not restored, and leaves the disk',
     story(
       async (told) => {
-        const { a, sleep } = told;
-        await add(a, 'a', { ttl: 600 });
-        await remove(a, 'pool');
-        await sleep(1_800_000);
-        await restart(a, 'close');
-        expect(a.agent.registry.size).to.equal(0);
-        expect(storedAt(a)).to.have.length(1);
-        await sleep(1_801_000);
-        expect(storedAt(a)).to.have.length(0);
+        await add(told.a, 'a');
+        await storeAsEnded(told, 0);
+        expect(told.a.agent.registry.size).to.equal(0);
+        expect(storedAt(told.a)).to.deep.equal([]);
       },
       { node, agent: { graceMs: 30_000 } },
     ),
   );
 
-  it(
-    'is not withdrawn again once the name has a new part',
-    story(
-      async (told) => {
-        await add(told.a, 'old');
-        await remove(told.a, 'pool');
-        await leaveToLastHost(told);
-        await restart(told.a);
-        await told.sleep(5_000);
-        await expectEverywhere(told, 'a,b');
-      },
-      { node },
-    ),
-  );
+  for (const [days, modes] of [
+    [6, ['maintenance']],
+    [8, [undefined]],
+  ] as const)
+    it(
+      `${days < 7 ? 'keeps' : 'has lost'} its maintenance after ${days} days`,
+      story(
+        async (told) => {
+          await add(told.a, 'a');
+          await told.a.ask('PUT', `${PATH}/maintenance`);
+          await storeAsEnded(told, days * 86_400_000);
+          await add(told.a, 'b');
+          const records = [...told.a.agent.registry.records()];
+          expect(records.map(({ maintenance }) => maintenance?.status)).to.deep.equal(modes);
+        },
+        { node },
+      ),
+    );
 });
 
 for (const [name, node] of Object.entries(custom))
@@ -280,7 +320,7 @@ for (const [name, node] of Object.entries(custom))
       outcome(await put(agent, 'pool', { data: { port: 1 }, ...terms }));
 
     it(
-      'is refused at each agent until the set has ended',
+      'is refused at each agent until the set has expired',
       story(
         async (told) => {
           const { a, b, c, sleep } = told;
@@ -291,6 +331,8 @@ for (const [name, node] of Object.entries(custom))
           await expectEverywhere(told, 'a,b');
           await remove(a, 'pool');
           await sleep(2_000);
+          expect(await putServer(b)).to.equal('400 ERR_BAD_CONTACT');
+          await sleep(LIFETIME_MS);
           expect(await putServer(b)).to.equal(201);
         },
         { node },

@@ -62,15 +62,15 @@ describe('agents with a set without leases', () => {
   );
 
   it(
-    'serve a large set, also after a restart, and keep the part of each within 3 KiB',
+    'serve a large set, also after a restart, and begin a part anew beyond 3 KiB',
     story(
       async ({ a, b, c, sleep, agreed }) => {
         for (const [i, agent] of [a, b, c].entries()) await add(agent, i, 50);
-        expect(outcome(await add(a, 3, 50))).to.equal('409 ERR_SET_FULL');
+        expect(outcome(await add(a, 3, 50))).to.equal(200);
         await restart(b);
         await sleep(10_000);
-        expect(namesIn((await b.ask('GET', '/v1/names/pool')).json)).to.have.length(150);
-        expect(namesIn({ data: (await agreed('pool')) as never })).to.have.length(150);
+        expect(namesIn((await b.ask('GET', '/v1/names/pool')).json)).to.have.length(200);
+        expect(namesIn({ data: (await agreed('pool')) as never })).to.have.length(200);
       },
       { node: () => gSet({ path: 'workers' }) },
     ),

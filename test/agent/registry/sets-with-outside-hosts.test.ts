@@ -74,16 +74,15 @@ for (const leases of [false, true])
           ),
         );
 
-      const endsSet = leases || what === 'is deleted';
       it(
-        `${endsSet ? 'takes the set along' : 'keeps the set'} when it ${what}, if it is the last part`,
+        `${leases ? 'takes the set along' : 'keeps the set'} when it ${what}, if it is the last part`,
         withParts([], async ({ a, b, c, sleep }) => {
           await put(b, 'pool', { ...partOf('b'), check: { ttl: 600 } });
           expect(await read(c, '?fresh=true')).to.deep.equal(['a', 'b']);
           for (const agent of [b, a]) await exit(agent);
           await sleep(2_000);
           for (const agent of [a, b, c])
-            expect(await read(agent)).to.deep.equal(endsSet ? '404 ERR_CONTACT_NOT_FOUND' : ['a', 'b']);
+            expect(await read(agent)).to.deep.equal(leases ? '404 ERR_CONTACT_NOT_FOUND' : ['a', 'b']);
         }),
       );
     }

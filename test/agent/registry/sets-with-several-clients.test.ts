@@ -6,7 +6,7 @@ import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
 import { union } from '../../../arbiters/union.js';
 import { type Contact, type DisgoverOptions, idOf } from '../../../src/index.js';
-import { vectorClock } from '../../../src/plugin.js';
+import { vectorClock, withSets } from '../../../src/plugin.js';
 import type { Machine } from '../../support/agent-machines.js';
 import {
   handleOf,
@@ -36,7 +36,16 @@ const custom: Arbiter = () => ({
 });
 const growing = {
   gSet: () => gSet({ path: 'workers' }),
-  union: () => compose({ rest: vectorClock(), fields: { 'data.workers': union() } }),
+  'a declared union': () => {
+    const { arbiter, arbiterDefaults } = compose({
+      rest: vectorClock(),
+      fields: { 'data.workers': union() },
+    });
+    return {
+      arbiter: withSets(arbiter, (contact: Contact) => elementsOf(contact).length > 0),
+      arbiterDefaults,
+    };
+  },
   'a custom arbiter': custom,
 } satisfies Record<string, Arbiter>;
 const leased: Record<string, Arbiter> = {
@@ -82,7 +91,8 @@ for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
       expect(await read(told)).to.equal(hasLeases ? 'a' : 'a,b,c,d');
       expect((await a.ask('POST', `${PATH}/renew`, undefined, ada)).json.ttl).to.equal(600);
       await remove(a, 'pool', ada);
-      expect(await read(told)).to.equal(NOT_FOUND);
+      expect(a.agent.registry.size).to.equal(0);
+      expect(await read(told)).to.equal(hasLeases ? NOT_FOUND : 'a,b,c,d');
     });
 
     fact('are not touched by the late requests of a client without a handle', async (told) => {
@@ -99,30 +109,26 @@ for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
         '400 ERR_BAD_REQUEST',
       );
       expect(outcome(await a.ask('DELETE', `${PATH}?all=true`))).to.equal(204);
-      expect(await read(told)).to.equal(NOT_FOUND);
+      expect(a.agent.registry.size).to.equal(0);
+      expect(await read(told)).to.equal(hasLeases ? NOT_FOUND : 'a,b,late');
     });
 
-    if (name !== 'a custom arbiter')
-      fact(
-        'are not touched by the late delete of a client that had expired before they came',
-        async (told) => {
-          const { a, sleep } = told;
-          await add(a, ['late'], { ttl: 5 });
-          await sleep(6_000);
-          await restart(a, 'power cut');
-          await remove(a, 'pool', handleOf(await register(a, ['job'])));
-          await register(a, ['a']);
-          expect(outcome(await remove(a, 'pool'))).to.equal(NOT_FOUND);
-          expect(await read(told)).to.equal('a');
-        },
-      );
+    fact('are not touched by the late delete of a client that had expired before they came', async (told) => {
+      const { a, sleep } = told;
+      await add(a, ['late'], { ttl: 5 });
+      await sleep(6_000);
+      await remove(a, 'pool', handleOf(await register(a, ['job'])));
+      await register(a, ['a']);
+      expect(outcome(await remove(a, 'pool'))).to.equal(NOT_FOUND);
+      expect(await read(told)).to.equal(hasLeases ? 'a' : 'a,job,late');
+    });
 
     fact('all end by a delete without a handle, if each client of the part has had one', async (told) => {
       await add(told.a, ['former']);
       await remove(told.a, 'pool');
       for (const worker of ['a', 'b']) await register(told.a, [worker]);
       expect(outcome(await remove(told.a, 'pool'))).to.equal(204);
-      expect(await read(told)).to.equal(NOT_FOUND);
+      expect(told.a.agent.registry.size).to.equal(0);
     });
 
     fact('fail and recover one by one', async (told) => {
@@ -208,7 +214,7 @@ for (const [name, node] of Object.entries<Arbiter>({ ...growing, ...leased }))
 
 describe("an agent's part whose merge has no address", () => {
   it(
-    'is restored even if it is full to the last byte',
+    'begins anew before it is too full to be restored',
     story(
       async ({ a, c, sleep }) => {
         const accepted: string[] = [];
@@ -216,7 +222,7 @@ describe("an agent's part whose merge has no address", () => {
           const name = `${i}`.padEnd(length, '-');
           if ((await register(a, { [name]: 1 })).status < 300) accepted.push(name);
         }
-        expect(accepted.length).to.be.within(4, 15);
+        expect(accepted).to.have.length(16);
         await restart(a);
         expect(outcome(await a.ask('GET', `${PATH}/checks`))).to.equal(200);
         await sleep(5_000);
@@ -249,27 +255,45 @@ describe("an agent's part of a gSet without leases", () => {
     ),
   );
 
+  for (const how of ['one after the other', 'all at once'])
+    it(
+      `begins anew when it is full, so that one agent adds 500 elements ${how}`,
+      story(
+        async ({ world, a, c, sleep }) => {
+          for (let i = 0; i < 5; i++) await world.add();
+          const answers: Promise<unknown>[] = [];
+          for (let job = 0; job < 500; job++) {
+            answers.push(add(a, workersOf(job, 1)).then(({ status }) => status < 300));
+            if (how !== 'all at once') await answers.at(-1);
+          }
+          expect(new Set(await Promise.all(answers))).to.deep.equal(new Set([true]));
+          await a.stop('kill');
+          await sleep(5_000);
+          expect(namesIn((await c.ask('GET', `${PATH}?fresh=true`)).json)).to.have.length(500);
+        },
+        { node: () => ({ ...node(), replicas: 3 }) },
+      ),
+    );
+
   it(
-    'refuses further jobs while a client stays, and restores all that it has accepted',
+    'restores the elements of all its clients when the whole cluster restarts',
     story(
-      async ({ a, c, sleep }) => {
-        await register(a, workersOf(0, 10));
-        for (let job = 1; job < 5; job++)
-          await remove(a, 'pool', handleOf(await register(a, workersOf(job, 10))));
-        expect(outcome(await register(a, workersOf(5, 10)))).to.equal('409 ERR_SET_FULL');
-        await restart(a);
-        await sleep(5_000);
-        expect(namesIn((await c.ask('GET', `${PATH}?fresh=true`)).json)).to.have.length(50);
+      async ({ world, a, c, sleep }) => {
+        for (let job = 0; job < 20; job++) await register(a, workersOf(job, 10));
+        for (const agent of world.machines) await agent.stop('kill');
+        await Promise.all(world.machines.map((agent) => agent.start()));
+        await sleep(20_000);
+        expect(namesIn((await c.ask('GET', `${PATH}?fresh=true`)).json)).to.have.length(200);
       },
       { node },
     ),
   );
 
   it(
-    'takes 256 clients, and any number of permanent puts @slow',
+    'takes 1,024 clients, and any number of permanent puts @slow',
     story(
       async ({ a }) => {
-        for (let i = 0; i < 254; i++) await register(a, ['a']);
+        for (let i = 0; i < 1_022; i++) await register(a, ['a']);
         for (const worker of ['b', 'c', 'd']) expect(outcome(await add(a, [worker]))).to.equal(200);
         await register(a, ['a']);
         expect(outcome(await register(a, ['a']))).to.equal('409 ERR_SET_FULL');

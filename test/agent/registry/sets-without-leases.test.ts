@@ -5,7 +5,7 @@ import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
 import { union } from '../../../arbiters/union.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
-import { Disgover } from '../../../src/index.js';
+import { Disgover, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import type { Machine } from '../../support/agent-machines.js';
 import { expectCode } from '../../support/expect-code.js';
@@ -98,7 +98,7 @@ describe('a set without leases in a cluster', () => {
       await host.close({ withdraw: false });
       await sleep(15_000);
       for (const agent of [a, b, c]) expect(await read(agent)).to.deep.equal(['x']);
-      expect((await remove(a, 'pool')).json.message).to.include('let the part expire');
+      expect((await remove(a, 'pool')).json.message).to.include('never deleted');
     }),
   );
 
@@ -114,9 +114,9 @@ describe('a set without leases in a cluster', () => {
       expect(refusal.json.message).to.include('restart it');
       await a.start();
       await sleep(5_000);
-      await remove(a, 'pool');
+      expect(outcome(await remove(a, 'pool'))).to.equal(204);
       await sleep(2_000);
-      expect(await read(b)).to.equal(NOT_FOUND);
+      expect(b.cluster.listedParts(idOf('pool'))).to.equal(undefined);
     }),
   );
 

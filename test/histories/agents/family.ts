@@ -40,6 +40,7 @@ async function settle(scene: AgentScene): Promise<void> {
   scene.note(undefined, 'must agree');
   scene.deploys.checkSettled();
   scene.workers.checkSettled();
+  await scene.workers.checkAdditions();
   await checkSettled(scene);
   scene.outsiders.clear();
 }

@@ -2,13 +2,15 @@
 // a handle, puts, renews, and puts again after a 404. A worker can release its registration, crash, or fail its check.
 //
 // No worker is ever refused because of another, and all members list each healthy one. With leases they list no other.
-// Without leases, an agent's part is listed for as long as one of its workers is healthy.
+// Without leases, an agent's part is listed for as long as one of its workers is healthy. And each worker whose put has
+// succeeded is found until the set expires, whatever it and its agent do, unless its holders may all have been lost.
 //
 // A script may add itself beside them, without a handle. It sends its delete after its lease has run out, which must end
 // no worker.
 
 import assert from 'node:assert/strict';
-import { idOf } from '../../../src/index.js';
+import { localViewOf } from '../../../src/base/local-view.js';
+import { type Disgover, idOf } from '../../../src/index.js';
 import type { Machine } from '../../support/agent-machines.js';
 import { type Choose, oneIn } from '../../support/choose.js';
 import { type AgentScene, membersOf } from './scene.js';
@@ -18,6 +20,7 @@ const HANDLE = 'x-disgover-handle';
 const RENEWAL_MS = 3_000;
 const TIMEOUT_MS = 10_000;
 const SCRIPT_TTL = 5;
+const LIFETIME_MS = 3_600_000;
 
 interface Worker {
   readonly member: string;
@@ -29,8 +32,16 @@ interface Worker {
   isRunning: boolean;
 }
 
+/** A put that has succeeded, and the processes that had its element then. */
+interface Addition {
+  readonly member: string;
+  readonly at: number;
+  readonly witnesses: readonly Disgover[];
+}
+
 export class Workers {
   readonly #scene: AgentScene;
+  readonly #additions: Addition[] = [];
   readonly #workers: Worker[] = [];
   #lastScript: string | undefined;
 
@@ -96,6 +107,39 @@ export class Workers {
     }
   }
 
+  /** Call it some time after the last fault. */
+  async checkAdditions(): Promise<void> {
+    const { running, history, world } = this.#scene;
+    const runs = (node: Disgover) => running.some((machine) => machine.node === node);
+    // With few holders, a witness may have passed the set on to nodes that have crashed since.
+    const areAllHolders = history.k >= world.machines.length;
+    const kept = this.#additions.filter(
+      ({ at, witnesses }) =>
+        world.runtime.now() - at < LIFETIME_MS - 60_000 &&
+        (areAllHolders ? witnesses.some(runs) : witnesses.every(runs)),
+    );
+    for (const { slot, node } of kept.length > 0 && running.length > 1 ? running : []) {
+      const found = membersOf(await node.find({ name: NAME }, { fresh: true }));
+      for (const { member } of kept)
+        assert(found.includes(member), `a find at ${slot} lacks worker ${member}`);
+    }
+  }
+
+  #noteAddition({ member, agent }: Worker): void {
+    const { running, world, isGrowing } = this.#scene;
+    const has = ({ node }: Machine) =>
+      localViewOf(node)
+        .replicasOf(idOf(NAME))
+        .some((set) => membersOf(set).includes(member));
+    if (!isGrowing || !running.includes(agent)) return;
+    assert(has(agent), `the agent has acknowledged worker ${member}, but lacks it`);
+    this.#additions.push({
+      member,
+      at: world.runtime.now(),
+      witnesses: running.filter(has).map(({ node }) => node),
+    });
+  }
+
   async #runScript(agent: Machine, member: string): Promise<void> {
     const process = agent.agent;
     const script: Worker = { member, agent, ttl: SCRIPT_TTL, target: undefined, isRunning: false };
@@ -126,12 +170,14 @@ export class Workers {
     const { member, ttl, target } = worker;
     const set = { members: [member] };
     const data = this.#scene.isNested ? { pool: set } : set;
+    const { node } = worker.agent;
     const answer = await this.#send(worker, 'PUT', '', {
       data,
       ttl,
       check: target && { tcp: target, interval: 2 },
     });
     worker.handle = answer?.headers.get(HANDLE) ?? worker.handle;
+    if (answer && answer.status < 300 && worker.agent.node === node) this.#noteAddition(worker);
   }
 
   async #send({ agent, handle, member }: Worker, method: string, path: string, body?: object) {
@@ -143,9 +189,7 @@ export class Workers {
     const { status, json } = answer;
     if (path !== '/renew' || status !== 200)
       scene.note(agent, `worker ${member}: ${method} ${path} → ${status} ${json?.code ?? ''}`);
-    // Only a put shows an agent that a single contact of an undeclared arbiter is a set.
-    const isKnownSet = method === 'PUT' || scene.history.arbiter !== 'nested set';
-    const isRefused = isKnownSet && [409, 412, 500].includes(status);
+    const isRefused = [409, 412, 500].includes(status);
     assert(!isRefused, `worker ${member} is told: ${json?.message}`);
     return answer;
   }

@@ -127,9 +127,11 @@ export const kits = {
     valuesOf: (contact) => dataOf(contact).pool?.members ?? [],
   },
   'custom set': customSet(addWorkers),
-  composed: set('set', ({ compose, lastWriteWins, union }) =>
-    compose({ rest: lastWriteWins(), fields: { 'data.members': union() } }),
-  ),
+  composed: set('set', ({ compose, lastWriteWins, union, withSets }) => {
+    const options = compose({ rest: lastWriteWins(), fields: { 'data.members': union() } });
+    withSets(options.arbiter, (contact: Contact) => dataOf(contact).members !== undefined);
+    return options;
+  }),
   'covering set': customSet(addWorkersToGreater),
   'large set': largeSet(false),
   'large set with leases': largeSet(true),
@@ -137,6 +139,7 @@ export const kits = {
     ...largeSet(false),
     options: () => ({ arbiter: asLargePool(addWorkers) }),
   },
+  'large set of a plain function': { ...largeSet(false), options: () => ({ arbiter: addWorkers }) },
 } satisfies Record<string, Kit>;
 
 /** Gives only these names to the arbiter of `options`. Names under `signed/` are signed. */

@@ -8,6 +8,7 @@ import { union } from '../../../arbiters/union.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
 import { joinCluster } from '../../../src/cluster/index.js';
 import { Disgover, Identity } from '../../../src/index.js';
+import { withSets } from '../../../src/plugin.js';
 import { memory } from '../../../transports/memory/index.js';
 
 export const current = {
@@ -21,6 +22,7 @@ export const current = {
   signed,
   union,
   vectorClock,
+  withSets,
 };
 
 export type Build = typeof current;

@@ -25,13 +25,10 @@ function victimOf({ timeline, registrations }: FindScene, choose: Choose): Machi
 async function stop(scene: FindScene, machine: Machine, how: Stop): Promise<void> {
   if (!scene.timeline.running.includes(machine)) return;
   scene.note(machine, how);
-  for (const one of [...scene.registrations].filter(({ host }) => host === machine)) {
-    if (how !== 'closes') one.entry.leftBehind = one.isBusy ? 'perhaps' : 'surely';
+  for (const one of [...scene.registrations].filter(({ host }) => host === machine))
     scene.registrations.delete(one);
-  }
   const entries = scene.entries.filter(({ host }) => host === machine);
   for (const entry of entries) entry.endingAt = Math.min(entry.endingAt, scene.now);
-  machine.hasWithdrawn = how === 'closes';
   const close = () => machine.node.close({ withdraw: how === 'closes' });
   await scene.timeline.stop(machine, how === 'is killed' ? undefined : close);
   for (const entry of entries) end(scene, entry);

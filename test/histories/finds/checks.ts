@@ -64,7 +64,7 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
       !timeline.canDial(finder, host) &&
       scene.entriesOf(name).some((rival) => !timeline.canDial(rival.host, host)),
     isHandedOver: (entry) => timeline.isGentle(entry.from),
-    isStillHeld: (entry) => isStillHeld(scene, name, entry),
+    hasSurvived: (entry) => timeline.hasKeptCopies(entry.from, entry.host, scene.now),
     wasFoundWith: (entry, other) =>
       scene.sightings.some(
         ({ values, at }) =>
@@ -74,35 +74,6 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
           timeline.hasKeptCopies(at, entry.host),
       ),
   };
-}
-
-function isStillHeld(scene: FindScene, name: string, entry: Entry<Machine>): boolean {
-  const { timeline, kit, now } = scene;
-  const others = scene.entriesOf(name).filter(({ host }) => host !== entry.host);
-  const hasMerged = others.some(
-    (one) => Math.max(one.sureAt, entry.sureAt) < Math.min(one.endingAt, entry.endingAt) - SLACK_MS,
-  );
-  // An arbiter that declares nothing shows a set only by merging.
-  if (kit.isCustom && !hasMerged) return false;
-  // In a cluster, only the parts of a `gSet` outlive a member. Another arbiter's contact may describe that one server.
-  if (scene.isMember(entry.host) && (kit.isCustom || scene.history.arbiter === 'composed')) return false;
-  const lasts = (one: Entry) =>
-    one.endingAt === Infinity || (one.leftBehind === 'surely' && one.from + one.ttlMs > now);
-  const isSuccessor = ({ from, host }: Entry<Machine>) =>
-    from > entry.from && (host.key === entry.host.key || host.address === entry.host.address);
-  const successors = others.filter(isSuccessor);
-  if (!successors.every(lasts)) return false;
-  // A restarted host with the same key and address is the same host, so its `close` also withdraws the earlier part.
-  const isWithdrawnLater = ({ host: { key, address, startedAt } }: Entry<Machine>) =>
-    timeline.machines.some(
-      (one) => one.hasWithdrawn && one.key === key && one.address === address && one.startedAt > startedAt,
-    );
-  if ([entry, ...successors].some(isWithdrawnLater)) return false;
-  const [before, holders] = [
-    timeline.holdersOf(name, entry.endingAt - SLACK_MS),
-    timeline.holdersOf(name, now),
-  ];
-  return holders.filter((one) => before.includes(one)).length > holders.length / 2;
 }
 
 function describe(scene: FindScene, { host, values, rank, from, endedAt }: Entry<Machine>): string {
@@ -165,10 +136,7 @@ export function checkGrowth(
     values.every((value) => had.includes(value)) &&
     Math.min(endingAt, from + ttlMs) > scene.now &&
     scene.timeline.hasKeptCopies(last.at, host);
-  // An arbiter that declares nothing shows a set only by merging.
-  const isKnownSet = !scene.kit.isCustom || had.length > 1;
-  if (isKnownSet && scene.entriesOf(last.name).some(keepsSet))
-    checkKept(scene, machine, call, last.contact, contact);
+  if (scene.entriesOf(last.name).some(keepsSet)) checkKept(scene, machine, call, last.contact, contact);
 }
 
 /** A call may reject with a `DisgoverError`, but not in a calm network. A find also bears one silent node. */
@@ -300,7 +268,7 @@ export function checkRegistered(
   const earlier = scene.entriesOf(name).filter((entry) => entry.host === host && entry !== own);
   const entries = [
     ...others,
-    ...earlier.map((entry) => ({ ...entry, ttlMs: -Infinity })),
+    ...earlier.map((entry) => (kit.rule === 'set' ? entry : { ...entry, ttlMs: -Infinity })),
     { ...own, sureAt: -Infinity },
   ];
   // The merges that the host's earlier entries met are left to the finds.
@@ -309,7 +277,7 @@ export function checkRegistered(
     host,
     `register ${name}`,
     entries,
-    { ...view, isHandedOver: () => false, wasFoundWith: () => false },
+    { ...view, isHandedOver: () => false, hasSurvived: () => false, wasFoundWith: () => false },
     result,
   );
   const isAlone = others.every(({ sureAt, endedAt }) => Math.min(sureAt, endedAt) < from - SLACK_MS);
@@ -341,13 +309,6 @@ export function checkDisplacements(scene: FindScene): void {
     const versions = entries.filter((entry) => entry.host === host && entry.values[0] === value);
     if (!isSet(kit.rule) && versions.some((entry) => entries.some((rival) => isRival(rival, entry))))
       continue;
-    // A new holder whose arbiter has never merged takes a contact that includes all others for a winner.
-    const hasNewHolders = ({ from }: Entry<Machine>) =>
-      timeline.machines.some(({ startedAt, stoppedAt }) =>
-        [startedAt, stoppedAt].some((time) => from < time && time <= at),
-      );
-    const others = entries.filter((entry) => entry.host !== host && entry.values.length > 1);
-    if (scene.history.arbiter === 'covering set' && others.some(hasNewHolders)) continue;
     const all = entries.map((one) => describe(scene, one)).join(', ');
     scene.fail(
       'displaced without a rival',

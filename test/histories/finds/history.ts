@@ -103,7 +103,8 @@ export function historyOfSets(seed: number): FindHistory {
   const history = variantOf(seed, seed % 4 === 1 ? { scattered: 1 } : { small: 1, merging: 1, large: 2 });
   // The variants seldom choose these sizes, and never for a large set.
   const sized = { ...history, ...extremeSizes[seed % 20] };
-  if (sized.arbiter === 'large set' && seed % 7 < 2) sized.arbiter = 'large set of a custom arbiter';
+  if (sized.arbiter === 'large set' && seed % 7 < 3)
+    sized.arbiter = seed % 7 === 0 ? 'large set of a custom arbiter' : 'large set of a plain function';
   return seed % 3 === 0 ? inCluster(sized) : sized;
 }
 

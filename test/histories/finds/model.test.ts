@@ -30,7 +30,7 @@ function allowed(rule: Rule, entries: Entry[], view: Partial<View> = {}) {
     isDenied: () => false,
     isTrusted: () => false,
     isHandedOver: () => true,
-    isStillHeld: () => true,
+    hasSurvived: () => true,
     wasFoundWith: () => false,
     ...view,
   });
@@ -79,16 +79,22 @@ describe('the model of finds', () => {
     expect(allowed('signed', [entry(1, 10), entry(2, 20, ended)]).canMiss).to.equal(true);
   });
 
-  it('keeps a set whose hosts have restarted without withdrawing, unless it has leases', () => {
-    const entries = [{ ...entry(1, 0, ended), leftBehind: 'surely' as const }];
-    const restarted = { isDenied: () => true };
-    expect(faultOf(entries, allowed('set', entries, restarted), undefined)).to.equal('set has vanished');
-    expect(faultOf(entries, allowed('set', entries, restarted), [1])).to.equal(undefined);
-    expect(allowed('set with leases', entries, restarted).may).to.deep.equal([]);
+  it('keeps an acknowledged element whose host has ended, unless the set has leases', () => {
+    const entries = [{ ...entry(1, 0, ended), isAcknowledged: true }];
+    const denied = { isDenied: () => true };
+    expect(faultOf(entries, allowed('set', entries, denied), undefined)).to.equal('set has vanished');
+    expect(faultOf(entries, allowed('set', entries, denied), [1])).to.equal(undefined);
+    expect(allowed('set with leases', entries, denied).may).to.deep.equal([]);
+  });
+
+  it('does not allow an element of a set that has expired, even if its name is used again', () => {
+    const expired = { ...entry(1, 0, ended), ttlMs: 60_000, isAcknowledged: true };
+    expect(allowed('set', [expired]).may).to.deep.equal([]);
+    expect(allowed('set', [expired, { ...entry(2, 0), from: 900_000 }]).may).to.deep.equal([2]);
   });
 
   it('keeps the member of a dead host in a set, but not in a set with leases', () => {
-    const entries = [entry(1, 0), entry(2, 0, ended)];
+    const entries = [entry(1, 0), { ...entry(2, 0, ended), isAcknowledged: true }];
     const faultOfSet = (rule: Rule, values: number[]) =>
       faultOf(entries, allowed(rule, entries, { isAlive: true }), values);
     expect(faultOfSet('set', [1])).to.equal('set has lost its merge');

@@ -23,8 +23,8 @@ export interface Entry<Host = unknown> {
   /** The end of the last `register` that kept or made the entry. It bounds the order of registration. */
   calledAt: number;
   readonly isClaim?: boolean;
-  /** Its process has ended without withdrawing it. `perhaps`: a call for the id was running. */
-  leftBehind?: 'surely' | 'perhaps';
+  /** A strict `register` has resolved. */
+  isAcknowledged?: boolean;
 }
 
 /** One find, and the state of the network as its node has seen it. */
@@ -43,8 +43,8 @@ export interface View<Host = unknown> {
   isTrusted(entry: Entry<Host>): boolean;
   /** The holders of the entry's time have had the time to hand over what they held. */
   isHandedOver(entry: Entry<Host>): boolean;
-  /** Most holders have had the ended entry as a part of a set, and no later process of its host has ended that part. */
-  isStillHeld(entry: Entry<Host>): boolean;
+  /** No fault at other nodes than its host can have destroyed all copies of the entry. */
+  hasSurvived(entry: Entry<Host>): boolean;
   /** A find has returned both entries in one set, and no fault since can have destroyed all copies of that set. */
   wasFoundWith(entry: Entry<Host>, other: Entry<Host>): boolean;
 }
@@ -105,30 +105,40 @@ export function expected<Host>(rule: Rule, entries: readonly Entry<Host>[], view
   const must = valuesOf(sure);
   if (rule === 'set with leases')
     return { canMiss, may: valuesOf([...confirmed, ...silent]), must, kept: [] };
-  // No host can confirm a merge. It lasts as long as any copy, also one whose withdrawal a holder has missed.
-  // A process cannot deny what an earlier one has left behind.
-  const hasCopy =
-    confirmed.length > 0 ||
-    unexpired.some((entry) => entry.leftBehind || !view.isDenied(entry) || !view.isHandedOver(entry));
-  const outlivesHost = (entry: Entry<Host>) =>
-    entry.leftBehind === 'surely' &&
-    entry.sureAt < entry.endingAt - SLACK_MS &&
-    entry.from + entry.ttlMs > view.to &&
-    view.isHandedOver(entry) &&
-    view.isStillHeld(entry);
-  const left = view.isCalm && !(view.isAlive && canMiss) ? entries.filter(outlivesHost) : [];
-  const isMerged = (entry: Entry<Host>) =>
-    view.isHandedOver(entry) &&
-    sure.some((one) => Math.max(one.sureAt, entry.sureAt) < Math.min(horizon, entry.endingAt - SLACK_MS));
   // What a find has returned stays, through partitions too, while a host of that time keeps the set from expiring.
   const wasFound = (entry: Entry<Host>) =>
     sure.some((one) => one.from + one.ttlMs > view.to && view.wasFoundWith(entry, one));
-  return {
-    canMiss: canMiss && left.length === 0,
-    may: hasCopy ? valuesOf(entries) : [],
-    must,
-    kept: valuesOf([...entries.filter(isMerged), ...entries.filter(wasFound), ...left]),
-  };
+  const kept = valuesOf([...surelyInSet(entries, view), ...entries.filter(wasFound)]);
+  return { canMiss: canMiss && kept.length === 0, may: valuesOf(perhapsInSet(entries, horizon)), must, kept };
+}
+
+/** A grow-only set has no entry from before it last expired. It expires a lifetime after the end of each entry. */
+function perhapsInSet<Host>(entries: readonly Entry<Host>[], horizon: number): readonly Entry<Host>[] {
+  const expiryOf = ({ endedAt, ttlMs }: Entry) => endedAt + ttlMs + MAX_AGE_MS;
+  let since = horizon;
+  for (const entry of entries.toSorted((a, b) => Math.sign(expiryOf(b) - expiryOf(a)) || 0))
+    if (expiryOf(entry) >= since) since = Math.min(since, entry.from);
+  return entries.filter((entry) => expiryOf(entry) >= since);
+}
+
+/**
+ * An acknowledged entry stays in a grow-only set until that expires, whatever its host does. A host renews the set
+ * before half of its lifetime has passed. During faults, a renewal may not reach the nodes that have the entry.
+ */
+function surelyInSet<Host>(entries: readonly Entry<Host>[], view: View<Host>): readonly Entry<Host>[] {
+  const horizon = view.from - view.maxAgeMs - SLACK_MS;
+  const acknowledged = entries.filter((entry) => entry.isAcknowledged && entry.sureAt < horizon);
+  if (!view.isCalm) return [];
+  let [renewed, until] = [[] as Entry<Host>[], -Infinity];
+  for (const entry of acknowledged.filter(view.isHandedOver).sort((a, b) => a.sureAt - b.sureAt)) {
+    renewed = entry.sureAt < until ? [...renewed, entry] : [entry];
+    until = Math.max(until, entry.from + entry.ttlMs - SLACK_MS, entry.endingAt + entry.ttlMs / 2 - SLACK_MS);
+  }
+  const isUnexpired = (entry: Entry<Host>) => entry.from + entry.ttlMs - SLACK_MS > view.to;
+  return [
+    ...(until > view.to ? renewed : []),
+    ...acknowledged.filter((entry) => isUnexpired(entry) && view.hasSurvived(entry)),
+  ];
 }
 
 /** The kind of fault in the values of a result, if any. `undefined` values are a miss. */

@@ -53,7 +53,7 @@ export function registering(
     const old = known?.entry;
     const values = old !== undefined && kit.rule === 'set' ? [...old.values, ...copied, value] : [value];
     const never = { sureAt: Infinity, endingAt: Infinity, endedAt: Infinity, calledAt: Infinity };
-    const next = { host, values, rank, ttlMs, from, ...never };
+    const next: Entry<Machine> = { host, values, rank, ttlMs, from, ...never };
     // The arbiter also decides between a process's registration and its next one.
     const isTieLost = kit.rule === 'greatest' && old?.rank === rank && (old.values[0] as number) > value;
     const entry = old !== undefined && !kit.isVersioned && (old.rank > rank || isTieLost) ? old : next;
@@ -98,6 +98,7 @@ export function registering(
     }
     entry.sureAt = Math.min(entry.sureAt, scene.now);
     if (!result) return;
+    entry.isAcknowledged = scene.isStrict(host);
     registration.lastCall = { given, result };
     scene.note(host, `register ${name} ${value} gives ${kit.valuesOf(result)}, rank ${kit.rankOf(result)}`);
     checkStored(scene, name, entry, from);
@@ -213,8 +214,6 @@ export const operations: Record<Operation, Action> = {
     for (const host of some(choose, scene.timeline.running, choose([6, 8, MAX_BATCHES]))) {
       const entries = scene.entriesOf(name).filter(({ values }) => values.some(isBatch));
       if (new Set(entries.flatMap(({ values }) => values.filter(isBatch))).size >= MAX_BATCHES) return;
-      // Without leases, a host's part keeps its earlier members, and has no room for a second batch.
-      if (scene.kit.rule === 'set' && scene.registrationOf(host, name)?.entry.values.some(isBatch)) continue;
       void registering(scene, choose, name, { addsBatch: true })(host);
       await scene.sleep(gapMs);
     }

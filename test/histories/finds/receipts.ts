@@ -21,11 +21,8 @@ export function checkStored(scene: FindScene, name: string, entry: Entry<Machine
 
 /** Call it when `unregister` has resolved to true. */
 export function checkWithdrawn(scene: FindScene, name: string, entry: Entry<Machine>, from: number): void {
-  // Another host may have registered all members of a set as its own.
-  const isAdopted = scene
-    .entriesOf(name)
-    .some(({ host, values }) => host !== entry.host && values.includes(entry.values.at(-1) as number));
-  if (!isAdopted)
+  // A grow-only set keeps the members of a host that unregisters.
+  if (scene.kit.rule !== 'set')
     check(
       scene,
       'unregister',

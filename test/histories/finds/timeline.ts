@@ -41,7 +41,6 @@ export interface Machine extends Place {
   stoppedAt: number;
   hasEnded?: boolean;
   wasKilled?: boolean;
-  hasWithdrawn?: boolean;
 }
 
 /** `upheaval`: any fault beyond the start or the stop of one node. */
@@ -243,7 +242,7 @@ export class Timeline {
    * Whether what the nodes other than `writer` knew at `from` has had a way to the current holders. A node may take the
    * last copy along if it stops during a fault of links or soon after, or if it is killed while others stop too.
    */
-  hasKeptCopies(from: number, writer: Machine): boolean {
+  hasKeptCopies(from: number, writer: Machine, writerUntil = from): boolean {
     const stopped = this.machines.filter(
       ({ stoppedAt }) => from - SETTLE_MS < stoppedAt && stoppedAt <= this.now,
     );
@@ -251,10 +250,10 @@ export class Timeline {
     const isNearStop = (one: Machine) =>
       stopped.some((other) => other !== one && Math.abs(other.stoppedAt - one.stoppedAt) < SETTLE_MS);
     const mayLose = (one: Machine) => isNearCut(one.stoppedAt) || (one.wasKilled && isNearStop(one));
-    // The writer is a holder like any other if it has stopped after `from`.
+    // The writer is a holder like any other if it has stopped after `writerUntil`.
     return (
       !this.#history.isMixed &&
-      !stopped.some((one) => (one !== writer || one.stoppedAt > from) && mayLose(one))
+      !stopped.some((one) => (one !== writer || one.stoppedAt > writerUntil) && mayLose(one))
     );
   }
 

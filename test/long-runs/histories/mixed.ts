@@ -25,7 +25,13 @@ export async function runMixed(parameters: Parameters, folder: string): Promise<
   if (name !== 'finds' && name !== 'sets')
     throw new UsageError('--released: name one --family, finds or sets');
   const family = name === 'sets' ? sets : finds;
-  const subPaths = ['', '/cluster', '/transports/memory', ...ARBITERS.map((name) => `/arbiters/${name}`)];
+  const subPaths = [
+    '',
+    '/plugin',
+    '/cluster',
+    '/transports/memory',
+    ...ARBITERS.map((name) => `/arbiters/${name}`),
+  ];
   const released = await exportsOf<Build>(packagesOf(folder, '').old, subPaths);
   const familyOf: FamilyOf = (network) => ({
     ...family,

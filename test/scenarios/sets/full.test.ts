@@ -73,11 +73,10 @@ describe('a full set without leases', () => {
       expect(told.size).to.equal(0);
     }));
 
-  it("refuses the call with which one host's elements would exceed 3 KiB", () =>
+  it('takes further calls of a host whose elements exceed 3 KiB', () =>
     run({}, 3, async (group) => {
-      await group.get('node-0').register(partOf(0, 40));
-      await expectCode(group.get('node-0').register(partOf(1, 40)), 'ERR_SET_FULL');
-      expect(await membersOf(group)).to.deep.equal(namesIn(partOf(0, 40)));
+      for (const i of [0, 1]) await group.get('node-0').register(partOf(i, 40));
+      expect(await membersOf(group)).to.have.length(80);
     }));
 
   it("admits one host's concurrent calls in their order", () =>

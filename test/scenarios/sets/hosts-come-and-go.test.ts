@@ -35,12 +35,12 @@ describe('a set with leases and a silent host', () => {
 });
 
 describe('a grow-only set whose hosts have all ended', () => {
-  it('begins anew for the next register', () =>
+  it('is continued by the next register', () =>
     withFewHolders(gSet({ path: 'of' }), async (nodes) => {
       const [first, second] = farthest(nodes);
       await first.register({ id, data: { of: ['a'] } });
       await first.unregister(id);
-      expect((await second.register({ id, data: { of: ['b'] } })).data).to.deep.equal({ of: ['b'] });
+      expect((await second.register({ id, data: { of: ['b'] } })).data).to.deep.equal({ of: ['a', 'b'] });
     }));
 });
 
@@ -57,12 +57,12 @@ describe('a set', () => {
         }
       }));
 
-  it('without leases is missed with `alive` when all its hosts are dead', () =>
+  it('without leases is found with `alive` too when all its hosts are dead', () =>
     withFewHolders(gSet({ path: 'of' }), async (nodes) => {
       const hosts = farthest(nodes);
       for (const [i, host] of hosts.entries()) await host.register({ id, data: { of: [i] } });
       for (const host of hosts) nodes.kill(host);
       await nodes.runtime.sleep(40_000);
-      expect(await foundByAll(nodes, { alive: true })).to.deep.equal([undefined]);
+      expect(await foundByAll(nodes, { alive: true })).to.deep.equal(['{"of":[0,1,2]}']);
     }));
 });

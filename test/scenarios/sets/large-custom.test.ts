@@ -94,14 +94,14 @@ describe('a custom arbiter with largeSetAt', () => {
       expect(namesIn(cluster?.get(POOL))).to.have.length(600);
     }));
 
-  it("leaves room for the host's address in its part", () =>
+  it("begins a host's part anew before that has no room for its address", () =>
     new SimulatedGroup(1, custom).run(async (group) => {
       await group.startMany(2);
       const add = (name: string) =>
         group.get('node-0').register({ ...POOL, data: { workers: { [name]: 1 } } });
       for (const letter of 'abc') await add(letter.repeat(900));
-      await expectCode(add('d'.repeat(310)), 'ERR_SET_FULL');
-      await add('d'.repeat(200));
+      await add('d'.repeat(310));
+      expect(namesIn(await group.get('node-1').find(POOL))).to.have.length(4);
     }));
 
   it('refuses an element, or other fields, that would fit into no slice', () =>

@@ -5,12 +5,13 @@ import type { Contact } from '../../../src/index.js';
 import { farthest, foundByAll, id, withFewHolders } from '../../support/few-holders.js';
 
 describe('a set that an arbiter of the user merges at a nested path', () => {
-  it('is whole at its hosts and all others, and the arbiter sees no invented contact', () => {
+  it('is whole at its hosts and all others, and the arbiter sees invented contacts only at an address that cannot exist', () => {
     const membersOf = ({ data }: Contact) => (data as { pool: { members: number[] } })?.pool.members;
     const seen = new Set<string>();
     const arbiter = (a: Contact | undefined, b: Contact) => {
       if (a === undefined || a.id !== id) return b;
-      for (const contact of [a, b]) seen.add(String(membersOf(contact)));
+      for (const contact of [a, b])
+        if (Object(contact.transport).host !== 'example.invalid') seen.add(String(membersOf(contact)));
       return { id, data: { pool: { members: [...new Set([...membersOf(a), ...membersOf(b)])].sort() } } };
     };
     return withFewHolders({ arbiter }, async (nodes) => {

@@ -84,7 +84,7 @@ describe('a set without leases, when a reader loses sight of its holders', funct
     }));
 
   for (const exit of ['close at addresses that stay silent', 'crash', 'keep running'] as const)
-    it(`starts anew after its deletion, if the holders that the reader has heard ${exit}`, () =>
+    it(`keeps what the reader has seen after its last host has left, if the holders that the reader has heard ${exit}`, () =>
       withPool({ count: 12, replicas: 3 }, async (pool) => {
         const { group, nodes, keeper, sleep } = pool;
         await runJob(pool);
@@ -100,7 +100,7 @@ describe('a set without leases, when a reader loses sight of its holders', funct
           }
         await sleep(60_000);
         await keeper.register(partOf(2, 1));
-        expect(await sizeAt(reader)).to.equal(1);
+        expect(await sizeAt(reader)).to.equal(101);
       }));
 });
 

@@ -70,14 +70,15 @@ describe('a full set', () => {
       for (const [name, host] of nodes.byName) {
         host.on('registrationRefused', ({ code }) => told.add(`${name} ${code}`));
         await host.register(
-          { name: 'pool', data: { workers: { [name]: 'x'.repeat(900) } } },
+          // An element above 1 KiB keeps the set from outgrowing one contact.
+          { name: 'pool', data: { workers: { [name]: 'x'.repeat(1_200) } } },
           { ttlMs: 30_000 },
         );
       }
       await nodes.runtime.sleep(15_000);
       const kept = workersOf(await nodes.get('node-0').find({ name: 'pool' }, { fresh: true }));
       const dropped = [...nodes.byName.keys()].filter((name) => !kept.includes(name));
-      expect(dropped).to.have.length(2);
+      expect(dropped).to.have.length(3);
       expect([...told]).to.have.members(dropped.map((name) => `${name} SET_FULL`));
     }));
 

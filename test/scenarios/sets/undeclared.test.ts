@@ -95,12 +95,17 @@ describe('a set that its arbiter does not declare', () => {
         expect(nodes.runtime.now() - from).to.be.below(2_500);
       }));
 
+  const withRegion = (a, b) => {
+    const merged = addWorkers(a, b);
+    return merged.data?.workers ? { ...merged, data: { ...merged.data, region: 'eu' } } : merged;
+  };
   const declared = withSets(
-    (a, b) => addWorkers(a, b),
+    (a, b) => withRegion(a, b),
     ({ data }) => data?.workers !== undefined,
   );
   for (const [what, arbiter, codes] of [
-    ['causes one warning', addWorkers, ['ERR_UNDECLARED_SET']],
+    ['causes no warning if the arbiter unites all of its data', addWorkers, []],
+    ['causes one warning if it has other data too', withRegion, ['ERR_UNDECLARED_SET']],
     ['causes no warning once it is declared', declared, []],
   ])
     it(what, () =>

@@ -92,15 +92,16 @@ describe('checkArbiter', () => {
     expect(checkArbiter(vectorClock(), { samples, runs: 5 }).ok).to.equal(true);
   });
 
-  it('advises an arbiter that merges to declare its sets, unless it does', () => {
-    const [arbiter, samples] = lawfulMerges['a last-write-wins map'] as Case;
+  it('advises an arbiter to declare its sets if a node cannot recognize them', () => {
+    const [arbiter, samples] = lawfulMerges['a Yjs document'] as Case;
     const declared = withSets<ArbiterFunction, Contact>(
       (a, b) => arbiter(a, b),
-      ({ data }) => 'map' in Object(data),
+      ({ data }) => 'update' in Object(data),
     );
-    const advises = (one: ArbiterFunction) =>
-      checkArbiter(one, { samples, runs: 50 }).text.includes('withSets');
-    expect([arbiter, declared, byPriority].map(advises)).to.deep.equal([true, false, false]);
+    const advises = (one: ArbiterFunction, given = samples) =>
+      checkArbiter(one, { samples: given, runs: 20 }).text.includes('withSets');
+    expect([arbiter, declared, byPriority].map((one) => advises(one))).to.deep.equal([true, false, false]);
+    expect(advises(...(lawfulMerges['a last-write-wins map'] as Case))).to.equal(false);
   });
 
   it('advises no writeOnce for a key that the samples write twice', () => {
@@ -114,7 +115,7 @@ describe('checkArbiter', () => {
     const { arbiter } = planted['a union in which the last value of a key stands'] as {
       arbiter: ArbiterFunction;
     };
-    const { broken, text } = checkArbiter(arbiter, { runs });
+    const { broken, text } = checkArbiter(arbiter, { runs, strict: true });
     expect(broken[0]?.law).to.equal('commutative');
     expect(text).to.match(/No samples were given: contacts like .*"workers":\{"a":1.* were tried\.$/);
   });
@@ -193,13 +194,17 @@ describe('checkArbiter', () => {
 
       ['data.workers', nested, { runs: 40, samples }],
     ] as const) {
-      it(`suggests writeOnce for a merge of ${writeOnce}, ${'samples' in options ? 'with' : 'without'} samples, and passes with it`, () => {
-        const plain = checkArbiter(arbiter, options);
-        expect(plain.ok).to.equal(false);
-        expect(plain.text).to.include(`--write-once ${writeOnce},`);
-        const { ok, text } = checkArbiter(arbiter, { ...options, writeOnce });
-        expect(ok, text).to.equal(true);
-        expect(text).to.include(`Assumed: a key of the set ${writeOnce} `);
+      it(`assumes that for a merge of ${writeOnce}, ${'samples' in options ? 'with' : 'without'} samples, unless it is strict`, () => {
+        const strict = checkArbiter(arbiter, { ...options, strict: true });
+        expect(strict.ok).to.equal(false);
+        expect(strict.text).to.include(`--write-once ${writeOnce},`);
+        for (const { ok, text } of [
+          checkArbiter(arbiter, options),
+          checkArbiter(arbiter, { ...options, writeOnce }),
+        ]) {
+          expect(ok, text).to.equal(true);
+          expect(text).to.include(`Assumed: a key of the set ${writeOnce} `);
+        }
       });
     }
 
@@ -253,8 +258,10 @@ describe('checkArbiter', () => {
         expect([ok, notes.map(({ law }) => law)], text).to.deep.equal([true, ['idempotent']]);
     });
 
-    it('suggests writeOnce for the set', () => {
-      expect(checkArbiter(growOnly, plain).text).to.include('--write-once data.workers,');
+    it('suggests writeOnce for the set in a strict check', () => {
+      expect(checkArbiter(growOnly, { ...plain, strict: true }).text).to.include(
+        '--write-once data.workers,',
+      );
     });
 
     for (const [fault, arbiter] of Object.entries({

@@ -73,7 +73,7 @@ export const planted: Readonly<Record<string, Planted>> = {
     breaks: 'commutative',
   },
   'a union in which the last value of a key stands': {
-    samples: workers,
+    samples: [{ data: { workers: { ada: 1 } } }, { data: { workers: { ada: 2 } } }],
     arbiter: (incumbent, candidate) => ({
       id: candidate.id,
       data: { workers: { ...incumbent?.data?.workers, ...candidate.data?.workers } },

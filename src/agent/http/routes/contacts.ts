@@ -22,6 +22,7 @@ import { ok, type Route, route } from '../route.js';
 import { contact, count, listOf, object, openObject, text as textSchema } from '../schemas.js';
 import { shownContact } from '../shown.js';
 
+const SET_REMAINS = 'X-Disgover-Set-Remains';
 const [minTtl, maxTtl] = limits.leaseSeconds;
 const check = object(
   Object.fromEntries([
@@ -115,8 +116,9 @@ export async function noContent(
   call: Call,
   cluster: HttpDeps['cluster'],
   isFound: Promise<boolean>,
+  headers: Readonly<Record<string, string>> = {},
 ): Promise<Reply> {
-  if (await isFound) return reply(null, {}, 204);
+  if (await isFound) return reply(null, headers, 204);
   if (call.header('x-disgover-handle') === undefined) throw notFound(call, cluster);
   throw new DisgoverError('CONTACT_NOT_FOUND', 'this agent has no registration with this handle');
 }
@@ -143,8 +145,16 @@ const changes: readonly Route[] = [
     summary:
       'Withdraws an entity, also one that another agent hosts. Takes `If-Match` and `X-Disgover-Handle`.',
     query: { all: yes("Without a handle: delete all clients of this agent's part of a set.") },
-    answers: { 204: { description: 'The entity is withdrawn.' } },
-    run: (call, deps) => noContent(call, deps.cluster, withdraw(call, deps, call.query.all)),
+    answers: {
+      204: {
+        description: 'The entity is withdrawn.',
+        headers: { [SET_REMAINS]: '`true` for a grow-only set, which keeps all elements until it expires.' },
+      },
+    },
+    run: (call, deps) => {
+      const headers = deps.registry.hasPartOfSet(call.id) ? { [SET_REMAINS]: 'true' } : {};
+      return noContent(call, deps.cluster, withdraw(call, deps, call.query.all), headers);
+    },
   }),
   route('GET', '/v1/contacts/:id/handle', {
     summary:

@@ -62,7 +62,20 @@ export class ContactCache {
     this.#notFound.delete(id);
   }
 
+  /** Gives an entry another copy, which is served for as long as the old one would have been. */
+  replace(copy: Copy): void {
+    const entry = this.#found.peek(copy.contact.id);
+    copy.contact.keepBytes();
+    if (entry !== undefined) this.#found.set(copy.contact.id, { ...entry, copy });
+  }
+
+  /** Drops an entry that may be wrong. A grow-only set can only be incomplete, so it stays as the incumbent. */
   delete(id: ContactId): void {
+    if (this.#found.peek(id)?.copy.isGrowOnly) this.invalidate(id);
+    else this.clear(id);
+  }
+
+  clear(id: ContactId): void {
     this.#found.delete(id);
     this.#notFound.delete(id);
   }
@@ -70,7 +83,7 @@ export class ContactCache {
   /** Drops the contacts of a host that is gone, because other hosts may have registered its ids since. */
   forgetHost(host: EncodedContact): void {
     for (const [id, { copy }] of [...this.#found])
-      if (haveSameAddresses(copy.contact, host)) this.#found.delete(id);
+      if (!copy.isGrowOnly && haveSameAddresses(copy.contact, host)) this.#found.delete(id);
   }
 
   dropExpired(): void {

@@ -1,5 +1,5 @@
-// The replica store. For each id, it keeps one copy per host, until that copy expires. For a set without leases,
-// it also keeps the merged set, which preserves the members that were added by hosts that have since left.
+// The replica store. For each id, it keeps one copy per host until that copy expires, and their merge if the arbiter has
+// made one. A grow-only set is a single entry without a host, which comes first.
 
 import { equalBytes } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -9,7 +9,7 @@ import { limits } from '../../../base/limits.js';
 import { isSurelyAt } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { keptCopyOf, lastingCopyOf } from '../../../base/wire/slab.js';
-import { type Copy, type HostCopy, isHostCopy, lifetimeMsOf } from './copy.js';
+import { type Copy, type HostCopy, isHostCopy, lifetimeMsOf, type Merge, setCopy } from './copy.js';
 import { Tombstones } from './tombstones.js';
 
 /** The compact form of a copy. An `EncodedContact` takes twice the memory, or twelve times once parsed. */
@@ -19,7 +19,7 @@ interface PackedCopy extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'>
   bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
   /** `undefined` for a host's copy. */
-  readonly merge: 'small' | 'large' | undefined;
+  readonly merge: 'entity' | 'set' | 'large entity' | 'large set' | undefined;
   /**
    * The first 31 bits of the XOR distance from the id's key to this node's key. Eviction starts with the largest.
    */
@@ -45,8 +45,8 @@ export class HeldContacts {
   /** Called after the copies of an id were replaced or removed. */
   onChange: (id: ContactId) => void = ignore;
   onEvicted: () => void = ignore;
-  /** Whether this node has registered the id. That keeps a merge, as another host's copy does. */
-  isHosted: (id: ContactId) => boolean = () => false;
+  /** The lifetime of this node's registration of the id, if it has one. That keeps a merge or a set. */
+  hostedLifetimeMs: (id: ContactId) => number | undefined = () => undefined;
   readonly #maxBytes: number;
   /** The first bits of our own key. */
   readonly #ownPrefix: number;
@@ -72,7 +72,7 @@ export class HeldContacts {
     this.tombstones = new Tombstones(now);
   }
 
-  /** The number of copies, not counting merges. */
+  /** The number of hosts' copies and sets. */
   get size(): number {
     return this.#size;
   }
@@ -91,23 +91,45 @@ export class HeldContacts {
     return entry && entry.distance ^ (this.#ownPrefix >>> 1);
   }
 
-  /** The id's unexpired copies. A merge is returned only while the set has a host. */
+  /** The id's unexpired copies. The merge of an entity is returned only while that has a host. */
   copiesOf(id: ContactId): readonly Copy[] {
     const now = this.#now();
     const copies: Copy[] = [];
     const head = this.#listsById.get(id);
     const parseCache = head?.merge ? this.#parseCacheFor(id) : undefined;
+    if (head && isSet(head)) this.#keepWhileHosted(id, head, now);
     for (let entry = head; entry !== undefined; entry = entry.next) {
       if (entry.expiresAt <= now) continue;
       const contact = parseCache?.get(entry.bytes) ?? contactOf(entry);
       parseCache?.set(entry.bytes, contact);
       copies.push(unpackCopy(entry, contact, now));
     }
-    return this.#hasHost(id, copies) ? copies : [];
+    return this.#withoutHostlessMerge(id, copies);
   }
 
-  #hasHost(id: ContactId, copies: readonly Copy[]): boolean {
-    return copies.some(isHostCopy) || (copies.length > 0 && this.isHosted(id));
+  /** The id's grow-only set, unless it has expired. */
+  setOf(id: ContactId): Merge | undefined {
+    const head = this.#listsById.get(id);
+    const first = head && isSet(head) ? this.copiesOf(id)[0] : undefined;
+    return first?.isGrowOnly ? first : undefined;
+  }
+
+  /** A host extends its set at each renewal. But it sends none while it has no peers, or is paused. */
+  #keepWhileHosted(id: ContactId, set: PackedCopy, now: number): void {
+    const lifetimeMs = this.hostedLifetimeMs(id);
+    if (lifetimeMs === undefined || set.expiresAt >= now + lifetimeMs / 2) return;
+    set.expiresAt = now + lifetimeMs;
+    this.#noteExpiry(set.expiresAt);
+  }
+
+  #withoutHostlessMerge(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
+    const hasHost = copies.length === 0 || copies.some(isHostCopy) || this.hostedLifetimeMs(id) !== undefined;
+    return hasHost ? copies : copies.filter(({ isGrowOnly }) => isGrowOnly);
+  }
+
+  /** Whether the id has a set or a host's copy here, which may have expired. */
+  hasId(id: ContactId): boolean {
+    return someInList(this.#listsById.get(id), isCounted);
   }
 
   /** How many hosts have a copy of the id here, expired ones included. */
@@ -145,11 +167,12 @@ export class HeldContacts {
   }
 
   /**
-   * Replaces the id's copies, and evicts ids if the store overflows. Deletes the id if it has no host.
+   * Replaces the id's copies, and evicts ids if the store overflows. Deletes the id if only an entity's merge is left.
    * Ignores a new id that would soon be evicted.
    */
-  set(id: ContactId, copies: readonly Copy[]): void {
-    if (!this.#hasHost(id, copies)) {
+  set(id: ContactId, given: readonly Copy[]): void {
+    const copies = this.#withoutHostlessMerge(id, given);
+    if (copies.length === 0) {
       this.delete(id);
       return;
     }
@@ -242,7 +265,7 @@ export class HeldContacts {
     // So their bytes count twice.
     const byteFactor = head?.next === undefined ? 1 : 2;
     for (let entry = head; entry !== undefined; entry = entry.next) {
-      if (!entry.merge) this.#size += sign;
+      if (isCounted(entry)) this.#size += sign;
       this.#bytes += sign * (byteFactor * entry.bytes.length + limits.heldEntryOverheadBytes);
     }
   }
@@ -305,7 +328,8 @@ function toLinkedList(
   const storedBytes: Uint8Array[] = [];
   for (let entry = oldList; entry !== undefined; entry = entry.next) storedBytes.push(entry.bytes);
   let next: PackedCopy | undefined;
-  for (const { contact, expiresAt, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
+  for (const copy of copies.toReversed()) {
+    const { contact, expiresAt, status, seenAt, stamp, host, leaseMs } = copy;
     const bytes = storedBytes.includes(contact.bytes)
       ? contact.bytes
       : (storedBytes.find((stored) => equalBytes(stored, contact.bytes)) ?? keptCopyOf(contact.bytes));
@@ -319,7 +343,7 @@ function toLinkedList(
       stamp,
       host,
       leaseMs,
-      merge: isMerge ? sizeClassOf(contact) : undefined,
+      merge: copy.isMerge ? classOf(copy) : undefined,
       distance,
       next,
     };
@@ -327,12 +351,21 @@ function toLinkedList(
   return next as PackedCopy;
 }
 
-function sizeClassOf({ isLarge }: EncodedContact): PackedCopy['merge'] {
-  return isLarge ? 'large' : 'small';
+function classOf({ contact, isGrowOnly }: Merge): PackedCopy['merge'] {
+  if (isGrowOnly) return contact.isLarge ? 'large set' : 'set';
+  return contact.isLarge ? 'large entity' : 'entity';
+}
+
+function isSet({ merge }: PackedCopy): boolean {
+  return merge === 'set' || merge === 'large set';
+}
+
+function isCounted(entry: PackedCopy): boolean {
+  return entry.merge === undefined || isSet(entry);
 }
 
 function contactOf({ bytes, merge }: PackedCopy): EncodedContact {
-  return merge === 'large' ? EncodedContact.ofLargeSet(bytes) : EncodedContact.ofBytes(bytes);
+  return merge?.startsWith('large') ? EncodedContact.ofLargeSet(bytes) : EncodedContact.ofBytes(bytes);
 }
 
 function someInList(head: PackedCopy | undefined, matches: (entry: PackedCopy) => boolean): boolean {
@@ -350,11 +383,9 @@ function isSameRegistration(entry: PackedCopy, contact: EncodedContact): boolean
 }
 
 /** Turns a `PackedCopy` into a `Copy`. A merged contact has no host to ask, so it counts as confirmed `now`. */
-function unpackCopy(
-  { lifetimeSeconds, expiresAt, status, seenAt, stamp, host, leaseMs, merge }: PackedCopy,
-  contact: EncodedContact,
-  now: number,
-): Copy {
+function unpackCopy(entry: PackedCopy, contact: EncodedContact, now: number): Copy {
+  const { lifetimeSeconds, expiresAt, status, seenAt, stamp, host, leaseMs, merge } = entry;
+  if (isSet(entry)) return setCopy(contact, expiresAt, now);
   contact.lifetimeSeconds = lifetimeSeconds;
   if (merge) return { contact, expiresAt, status: 'confirmed', seenAt: now, stamp, isMerge: true };
   return { contact, expiresAt, status, seenAt, stamp, host, leaseMs } as HostCopy;

@@ -5,19 +5,12 @@ import { mark } from '../../../base/mark.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Admission } from '../../arbitration/admission.js';
 import type { Arbitration } from '../../arbitration/arbitrate.js';
-import { type Copy, isHostCopy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
+import { type Copy, isSameHost, NO_STAMP, setCopy, weakestStatusOf } from './copy.js';
 
 export interface ValuesDeps {
   readonly arbitration: Pick<
     Arbitration,
-    | 'decide'
-    | 'isLeasedSet'
-    | 'isSet'
-    | 'mayBeSet'
-    | 'isKnownToMerge'
-    | 'hasNoRoomFor'
-    | 'includes'
-    | 'areTooLargeToMerge'
+    'decide' | 'isLeasedSet' | 'kindOf' | 'isShared' | 'isGrowOnlySet' | 'hasNoRoomFor' | 'areTooLargeToMerge'
   >;
   readonly admission?: Pick<Admission, 'isSigned'> | undefined;
 }
@@ -33,9 +26,6 @@ export class Values {
   // Caches the arbiter's results, because a large set takes milliseconds to merge. The key is the first input's
   // byte array, so an entry is garbage-collected with that input.
   readonly #memos = new WeakMap<Uint8Array, Memo>();
-  // For each stored merged contact, the contacts that it already includes. All are identified by their byte
-  // arrays, so an entry is garbage-collected with the merged contact.
-  readonly #inputsOfMerge = new WeakMap<Uint8Array, readonly Uint8Array[]>();
 
   constructor(deps: ValuesDeps) {
     this.#deps = deps;
@@ -44,13 +34,16 @@ export class Values {
   /** Applies the arbiter to the copies of one id. Returns the winner, or a new copy that merges them. */
   arbitrate(copies: readonly Copy[]): Copy | undefined {
     if (copies.length <= 1) return copies[0];
-    const sortedCopies = this.#withoutRedundantMerges(copies).toSorted(byRegistrationOrder);
+    const sortedCopies = copies.toSorted(byRegistrationOrder);
     const contact = this.#decideMemoized(sortedCopies.map((copy) => copy.contact));
     const isLeasedSet = this.#deps.arbitration.isLeasedSet(contact);
     const isWinner = (copy: Copy) => !copy.isMerge && copy.contact.equals(contact);
     const winner = contact.isLarge ? undefined : sortedCopies.findLast(isWinner);
     if (winner !== undefined && !this.#isSetOfSeveralHosts(winner, copies)) return winner;
     const expiries = copies.map(({ expiresAt }) => expiresAt);
+    const sets = copies.filter(({ isGrowOnly }) => isGrowOnly);
+    if (sets.length === copies.length || (sets.length > 0 && this.#deps.arbitration.isGrowOnlySet(contact)))
+      return setCopy(contact, Math.max(...sets.map(({ expiresAt }) => expiresAt)));
     return {
       contact,
       // In a set with leases, members expire with their host's copy, so the first expiry outdates the result.
@@ -78,14 +71,10 @@ export class Values {
     if (bestOfAll === undefined || silentCopies.length === 0) return bestOfAll;
     if (this.#winsDespiteSilentHost(bestOfAll, responsiveCopies, silentCopies))
       return { ...bestOfAll, silent: 'host' };
-    // The members that an unresponsive host has added stay in a set: with leases, until its registration expires.
+    // What an unresponsive host has added stays in a merge, until its registration expires.
     const isLeased = this.#deps.arbitration.isLeasedSet(bestOfAll.contact);
     mark('a set with leases has a silent host, beside signed names', () => isLeased && this.#deps.admission);
     if (isLeased ? aliveOnly : !bestOfAll.isMerge) return this.arbitrate(responsiveCopies);
-    mark(
-      "a silent host's elements stay in a set of which no merge is at hand",
-      () => !isLeased && ![...responsiveCopies, ...silentCopies].some(({ isMerge }) => isMerge),
-    );
     // The unresponsive hosts' old confirmations would make the whole set look stale. So the set takes its status
     // and confirmation time from the responsive hosts alone.
     const isIncomplete = isLeased || responsiveCopies.some(({ silent }) => silent !== undefined);
@@ -105,20 +94,12 @@ export class Values {
 
   /** Whether the copy is a merge or a set, and so can combine several hosts' data. */
   isSet({ contact, isMerge }: Copy): boolean {
-    return isMerge === true || this.#deps.arbitration.isSet(contact);
+    return isMerge === true || this.#deps.arbitration.isShared(contact);
   }
 
   /** Whether the copy may be only a part of its id's value, so that one holder's response is not enough. */
   mayBeSet({ contact, isMerge }: Copy): boolean {
-    return isMerge === true || this.#deps.arbitration.mayBeSet(contact);
-  }
-
-  /** Whether the copies make up a set without leases, whose elements outlast the processes that added them. */
-  isGrowOnlySet(copies: readonly Copy[]): boolean {
-    const { arbitration } = this.#deps;
-    if (!copies.some((copy) => this.mayBeSet(copy))) return false;
-    const value = this.arbitrate(copies) as Copy;
-    return this.isSet(value) && !arbitration.isLeasedSet(value.contact);
+    return isMerge === true || this.#deps.arbitration.kindOf(contact) !== 'single';
   }
 
   /** Whether only one of two versions of a set can be kept, because their merge would exceed the size of a contact. */
@@ -132,45 +113,9 @@ export class Values {
     return copies.reduce((worst, copy) => (this.arbitrate([worst, copy]) === worst ? copy : worst));
   }
 
-  /** Records that `copies[0]` is the merge of the other copies, so that they are not merged into it again. */
-  onMergeStored(copies: readonly Copy[]): void {
-    const merge = copies[0];
-    if (!merge?.isMerge) return;
-    const inputs = copies.map(({ contact }) => contact.bytes);
-    this.#inputsOfMerge.set(merge.contact.bytes, inputs);
-  }
-
-  /**
-   * A new holder first merges only the hosts' current copies, which may have elements that a full set has refused. If
-   * that merge and the full set exclude each other, the full set must win: nothing else has the elements of exited hosts.
-   */
-  #withoutRedundantMerges(copies: readonly Copy[]): readonly Copy[] {
-    const [first, ...others] = copies.filter(({ isMerge }) => isMerge);
-    if (!others.some((other) => this.excludeEachOther(first as Copy, other))) return copies;
-    const needed = copies.filter((copy) => !copy.isMerge || this.#hasMoreThanHosts(copy, copies));
-    return needed.some(({ isMerge }) => isMerge) ? needed : copies;
-  }
-
-  /** Whether the merge has elements that none of the hosts' copies has. */
-  #hasMoreThanHosts(merge: Copy, copies: readonly Copy[]): boolean {
-    const ofHosts = this.arbitrate(
-      copies.filter((copy) => isHostCopy(copy) && !this.excludeEachOther(merge, copy)),
-    );
-    if (ofHosts === undefined || this.excludeEachOther(ofHosts, merge)) return true;
-    return !this.#deps.arbitration.includes(ofHosts.contact, merge.contact);
-  }
-
-  /** A set that several hosts add to has no single winner, even if one host's copy has all the members. */
+  /** What several hosts add to has no single winner, even if one host's copy has all of it. */
   #isSetOfSeveralHosts(bestCopy: Copy, copies: readonly Copy[]): boolean {
-    if (this.isSet(bestCopy)) return copies.some((copy) => !isSameHost(copy, bestCopy));
-    // An id that has merged stays a set. Any peer can label a contact as merged, so our own arbiter must have merged too.
-    const { arbitration } = this.#deps;
-    const hasMerged = copies.some(({ isMerge }) => isMerge) && arbitration.isKnownToMerge(bestCopy.contact);
-    mark(
-      "an undeclared set stays one although a host's contact has all its elements",
-      () => hasMerged && this.mayBeSet(bestCopy),
-    );
-    return hasMerged && this.mayBeSet(bestCopy);
+    return this.isSet(bestCopy) && copies.some((copy) => !isSameHost(copy, bestCopy));
   }
 
   /** Whether the arbiter's choice stands although it comes from an unresponsive host. */
@@ -197,28 +142,9 @@ export class Values {
     const [first] = inputs as [Uint8Array];
     const memo = this.#memos.get(first);
     if (memo !== undefined && hasSameInputs(memo, inputs)) return memo.result;
-    const result = this.#extendStoredMerge(contacts) ?? this.#mergeInHalves(contacts);
+    const result = this.#mergeInHalves(contacts);
     if (inputs.length > 2) this.#memos.set(first, { inputs, result });
     return result;
-  }
-
-  /**
-   * If one of the contacts is the stored result of an earlier merge, merges only the new contacts into it. That
-   * saves one arbiter call per host on each write. Returns `undefined` if the caller must merge them all.
-   */
-  #extendStoredMerge(contacts: readonly EncodedContact[]): EncodedContact | undefined {
-    const { arbitration } = this.#deps;
-    const merge = contacts.find(({ bytes }) => this.#inputsOfMerge.has(bytes));
-    if (merge === undefined) return undefined;
-    const mergedInputs = new Set(this.#inputsOfMerge.get(merge.bytes));
-    const newContacts = contacts.filter(({ bytes }) => !mergedInputs.has(bytes));
-    if (newContacts.length === 0) return merge;
-    const mergeOfNew = this.#mergeInHalves(newContacts);
-    const result = arbitration.decide(merge, mergeOfNew);
-    // This shortcut changes the order of the arbiter's inputs, so use it only if both orders give one result. A large
-    // set needs no such test, because its arbiter must accept its slices in any order.
-    const isCommutative = result.isLarge || result.equals(arbitration.decide(mergeOfNew, merge));
-    return isCommutative ? result : undefined;
   }
 
   /**

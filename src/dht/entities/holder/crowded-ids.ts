@@ -43,8 +43,7 @@ export class CrowdedIds {
 
   async #askHosts(hosts: readonly HostCopy[], newcomer: HostCopy, hasRoom: boolean): Promise<void> {
     const { options, contacts, hostChecks } = this.#deps;
-    const isDeclined =
-      !hasRoom && !contacts.values.isGrowOnlySet(contacts.held.copiesOf(newcomer.contact.id));
+    const isDeclined = !hasRoom;
     const seenSince = options.runtime.now() - (isDeclined ? times.minSilentHostMs : limits.cacheMs);
     const doubtful = hosts.filter(
       (copy) => (copy.seenAt ?? -Infinity) < seenSince && !hostChecks.isDown(copy),

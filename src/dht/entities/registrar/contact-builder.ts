@@ -27,8 +27,7 @@ const FIELDS_WITHOUT_ID = ['id', 'data', 'transport', 'service', 'vectorClock'];
 
 const DROPPED_UPDATE =
   "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
-  "leave out any old version, give the node the arbiter's arbiterDefaults if it has one, or unregister(id) first, as for a lower rank. " +
-  'But a set without leases only grows, and ends with its last host';
+  "leave out any old version, give the node the arbiter's arbiterDefaults if it has one, or unregister(id) first, as for a lower rank";
 
 export class ContactBuilder {
   readonly #deps: RegistrarDeps;
@@ -77,7 +76,7 @@ export class ContactBuilder {
   #largeSetIn(properties: PropertyDescriptorMap): EncodedContact | undefined {
     const { largeSets } = this.#deps.arbitration;
     const id: unknown = properties.id?.value;
-    if (typeof id !== 'string' || largeSets.rulesOf(id) === undefined) return undefined;
+    if (typeof id !== 'string' || !largeSets.mayBeLarge(id)) return undefined;
     return largeSets.recognize(Object.create(Object.prototype, properties));
   }
 
@@ -89,11 +88,13 @@ export class ContactBuilder {
    */
   #ownPartOf(id: ContactId, input: GivenContact): GivenContact {
     const { arbitration, contacts } = this.#deps;
-    const rules = arbitration.largeSets.rulesOf(id);
-    if (rules === undefined || !(rules.custom || Object.hasOwn(input, 'transport'))) return input;
+    if (!arbitration.largeSets.mayBeLarge(id)) return input;
     const found = this.#largeSetIn({ ...descriptorsOf(input), ...descriptorsOf({ id }) });
-    const known = found && contacts.knownSet(id, contacts.cache.incumbent(id)?.contact);
-    if (found === undefined || known === undefined) return input;
+    const rules = found && arbitration.largeSets.rulesOf(found);
+    if (found === undefined || rules === undefined || !(rules.custom || Object.hasOwn(input, 'transport')))
+      return input;
+    const known = contacts.knownSet(id, contacts.cache.incumbent(id)?.contact);
+    if (known === undefined) return input;
     const own = contacts.registrations.get(id)?.contact;
     const withoutKnown = rules.ownPartOf(found.contact, known.contact, own);
     if (!arbitration.isLeasedSet(found)) return withoutKnown;
@@ -120,15 +121,16 @@ export class ContactBuilder {
   }
 
   #standsFor(input: EncodedContact, filled: EncodedContact, registration: EncodedContact): boolean {
-    const { arbitration } = this.#deps;
+    const { arbitration, contacts } = this.#deps;
     // A contact to which we had nothing to add may be another host's. Otherwise we ignore its address, as `register` does.
     if (input.equals(filled) && !haveSameAddresses(input, registration)) return false;
-    // Our registration of a set without leases also has the elements of our earlier calls.
+    // What we have registered of a merge also has the elements of our earlier calls.
+    const whole = contacts.sets.hosted(input.id)?.contact ?? registration;
     const isAddition =
       input.contact.data !== undefined &&
-      arbitration.isKnownToMerge(filled) &&
+      arbitration.kindOf(filled) !== 'single' &&
       !arbitration.isLeasedSet(filled) &&
-      contains(registration.contact.data, filled.contact.data);
+      contains(whole.contact.data, filled.contact.data);
     // `withId` has replaced the name with the id.
     const ignored = { transport: null, name: null, ...(isAddition && { data: null }) };
     return differsOnlyInDefaults(
@@ -179,7 +181,7 @@ export class ContactBuilder {
     const { arbitration, contacts } = this.#deps;
     const version = this.nextOf(latest, input);
     const own = contacts.registrations.get(input.id);
-    if (own === undefined || latest?.equals(own) || arbitration.isKnownToMerge(version)) return version;
+    if (own === undefined || latest?.equals(own) || arbitration.isShared(version)) return version;
     const afterOwn = this.fill(input.draft(), own);
     return arbitration.prefersStored(afterOwn, version) ? afterOwn : version;
   }
@@ -224,7 +226,7 @@ export class ContactBuilder {
   #isDropped(update: EncodedContact, previous: EncodedContact, result: EncodedContact | undefined): boolean {
     const { contacts, arbitration } = this.#deps;
     if (result === undefined || result.equals(update)) return false;
-    if (!arbitration.isKnownToMerge(update)) return result.equals(previous);
+    if (!arbitration.isShared(update)) return result.equals(previous);
     // A full set has its own warning.
     if (contains(result.contact.data, update.contact.data) || arbitration.hasNoRoomFor(result, update))
       return false;
@@ -253,6 +255,20 @@ export class ContactBuilder {
     // Our data differs from the winner's. If the application has given the same version as the winner has, the two
     // are concurrent changes, and the arbiter must choose. So we avoid `nextOf`, which would raise our version.
     return this.fill(input.draft(), winner);
+  }
+
+  hasLeases(contact: EncodedContact): boolean {
+    return this.#deps.arbitration.isLeasedSet(contact);
+  }
+
+  /** Builds the retry of a part, if the fields beside its elements have lost to another host's, and a later version wins. */
+  nextInSet(input: EncodedContact): EncodedContact | undefined {
+    const { arbitration, contacts } = this.#deps;
+    const set = contacts.registeredValue(input.id);
+    if (set === undefined || contains(set.contact, input.contact)) return undefined;
+    const next = this.nextAgainst(set, input);
+    if (contacts.registrations.get(input.id)?.equals(next)) return undefined;
+    return contains(arbitration.decide(set, next).contact, input.contact) ? next : undefined;
   }
 
   /**

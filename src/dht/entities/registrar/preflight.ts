@@ -6,20 +6,22 @@
 //
 // So the host itself runs `arbiterAdmission` first, and tries its elements on the set that it has read from the holders.
 //
-// Invariant: a version that is refused here changes nothing, and its caller is told why. So a set without leases drops an
+// Invariant: a version that is refused here changes nothing, and its caller is told why. So a grow-only set drops an
 // element only if a host did not see it full: it raced with others beyond the set's margin, or reached no holder.
-// The holders then tell the element's host (`contacts/replicas.ts`).
+// The holders then tell the element's host (`contacts/grow-only-sets.ts`).
 
+import { arbiterFor } from '../../../base/arbiter/rules.js';
 import { checkContactFields } from '../../../base/contact-fields.js';
+import type { ArbiterFunction, LargeSetRules } from '../../../base/contracts/arbiter.js';
 import type { GivenContact } from '../../../base/contracts/contact.js';
 import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
-import { idOfName } from '../../../base/id/name.js';
+import { idOfName, quoteEntity } from '../../../base/id/name.js';
 import { limits } from '../../../base/limits.js';
 import { checkWeight } from '../../../base/weight.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import { withTransportOf } from '../../arbitration/arbitrate.js';
 import { lacksAddressType } from '../../contact-input.js';
+import { ignoredElementOf } from './contact-match.js';
 import type { RegistrarDeps } from './deps.js';
 import type { Winners } from './winners.js';
 
@@ -35,15 +37,15 @@ export class Preflight {
     this.#winners = winners;
   }
 
-  /** Whether the contact adds to a set without leases, which must be read first. */
+  /** Whether the contact adds to a grow-only set, which must be read first. */
   isAddition(contact: EncodedContact): boolean {
-    return this.#deps.arbitration.isGrowOnlySet(contact);
+    return this.#deps.contacts.sets.isPart(contact);
   }
 
   /** Whether refused elements must not stay registered. At a new holder, they would take the places of older ones. */
   isAlwaysUndone(version: EncodedContact): boolean {
     return (
-      this.#deps.arbitration.largeSets.rulesOf(version.id)?.custom !== undefined && this.isAddition(version)
+      this.isAddition(version) && this.#deps.arbitration.largeSets.rulesOf(version)?.custom !== undefined
     );
   }
 
@@ -76,48 +78,68 @@ export class Preflight {
     return found === 'failed' ? undefined : found?.contact;
   }
 
-  /** Why the version must not be published. `foundSet` is the result of `readSet`. */
+  /** Why the version must not be published. `foundSet` is the result of `readSet`. @throws if the arbiter fails on it. */
   refusalOf(version: EncodedContact, foundSet: EncodedContact | undefined): Refusal | undefined {
     const { admission, arbitration, contacts, self } = this.#deps;
     const previous = contacts.registrations.get(version.id);
     const refusal = admission?.refusalOfOwn(version, previous, self.contact.id);
     if (refusal !== undefined) return refusal;
     // One oversized element would keep the whole set from growing.
-    const custom = arbitration.largeSets.rulesOf(version.id)?.custom;
+    const declared = arbiterFor(this.#deps.options.arbiter, version.id).largeSet?.custom;
     const excess =
-      custom?.countOf(version.contact) && arbitration.isSet(version) && custom.excessOf(version.contact);
+      declared?.countOf(version.contact) &&
+      arbitration.isShared(version) &&
+      declared.excessOf(version.contact);
     if (excess) return new Refusal('CONTACT_TOO_LARGE', excess);
     if (!this.isAddition(version)) return undefined;
-    const set = contacts.knownSet(version.id, foundSet);
-    const mismatch = set && arbitration.mismatchOf(set, version);
-    if (mismatch !== undefined) return new Refusal('BAD_CONTACT', mismatch);
-    if (set !== undefined && !this.#hasRoom(set, version)) {
-      const remedy = custom?.excessOf(set.contact)
-        ? `much of it is outside ${custom.paths}, so check largeSetAt`
-        : 'split it among several names';
-      return new Refusal('SET_FULL', `the set has no room for the new elements: ${remedy}`);
-    }
-    if (version.isLarge || (previous !== undefined && !this.#fitsInPart(previous, version)))
+    if (version.isLarge)
       return new Refusal(
-        'SET_FULL',
-        `this host's elements, with its earlier ones, exceed ${limits.contactBytes} B or ${limits.jsonKeys} elements: add the new ones at another host`,
+        'CONTACT_TOO_LARGE',
+        `one call may add ${limits.contactBytes} B or ${limits.jsonKeys} elements: add the others in further calls`,
       );
-    return undefined;
+    const set = contacts.knownSet(version.id, foundSet);
+    return set && this.#refusalBySet(set, version);
   }
 
-  /** A custom merge may lack the host's address, but the registration needs room for it. */
-  #fitsInPart(previous: EncodedContact, version: EncodedContact): boolean {
-    const part = this.#deps.arbitration.decide(previous, version);
-    if (part.isLarge) return false;
-    return part.addresses.length > 0 || withTransportOf(part, version) !== part;
+  #refusalBySet(set: EncodedContact, part: EncodedContact): Refusal | undefined {
+    const { arbitration, options } = this.#deps;
+    const mismatch = arbitration.mismatchOf(set, part);
+    if (mismatch !== undefined) return new Refusal('BAD_CONTACT', mismatch);
+    const { result: merged, failure } = arbitration.attempt(part.id, () => arbitration.decide(set, part));
+    if (failure !== undefined) throw failure;
+    const rules = arbitration.largeSets.rulesOf(set);
+    const arbiter = arbiterFor(options.arbiter, part.id);
+    if (!this.#hasRoom(set, part, merged))
+      return new Refusal(
+        'SET_FULL',
+        `the set has no room for the new elements: ${remedyFor(set, rules, arbiter)}`,
+      );
+    const paths = rules?.custom?.paths ?? arbiter.fieldPaths ?? ['data'];
+    const given = arbitration.decide(undefined, part);
+    const ignored = ignoredElementOf(
+      given.contact,
+      [set.contact, merged.contact],
+      paths,
+      arbiter.kind === 'gSet',
+    );
+    if (ignored === undefined) return undefined;
+    return new Refusal(
+      'SUPERSEDED',
+      `${quoteEntity(part.id, part.contact)}: the set ignores ${ignored}, because its arbiter prefers what the set has. A set only grows: use another key, or an arbiter in which the later value wins`,
+    );
   }
 
   /** Whether the set takes all elements of `part`, and keeps its own. */
-  #hasRoom(set: EncodedContact, part: EncodedContact): boolean {
+  #hasRoom(set: EncodedContact, part: EncodedContact, merged: EncodedContact): boolean {
     const { arbitration } = this.#deps;
-    if (arbitration.hasNoRoomFor(set, part)) return false;
-    const merged = arbitration.decide(set, part);
-    if (arbitration.hasNoRoomFor(merged, set)) return false;
-    return !arbitration.largeSets.rulesOf(part.id)?.growsIntoMargin(set.contact, merged.contact);
+    if (arbitration.hasNoRoomFor(set, part) || arbitration.hasNoRoomFor(merged, set)) return false;
+    return !arbitration.largeSets.rulesOf(merged)?.growsIntoMargin(set.contact, merged.contact);
   }
+}
+
+function remedyFor(set: EncodedContact, rules: LargeSetRules | undefined, arbiter: ArbiterFunction): string {
+  if (rules === undefined && arbiter.countDropped === undefined)
+    return "it stays below 3 KiB unless the node knows where they are. Wrap the arbiter: withSets(arbiter, isSet, { largeSetAt: 'data.<field>' })";
+  const excess = rules?.custom?.excessOf(set.contact);
+  return excess ? `${excess}, so make it smaller, or check largeSetAt` : 'split it among several names';
 }

@@ -3,7 +3,7 @@
 
 import { arbiterFor } from '../../../base/arbiter/rules.js';
 import type { IdRules } from '../../../base/contracts/arbiter.js';
-import type { Contact, ContactInput } from '../../../base/contracts/contact.js';
+import type { Contact, ContactInput, ContactKind } from '../../../base/contracts/contact.js';
 import type { PackedContact, Versions } from '../../../base/contracts/extension.js';
 import { DisgoverError, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -17,8 +17,6 @@ import type { RegistrarDeps } from './deps.js';
 const ignore = () => {};
 
 export class ExactVersions implements Versions, IdRules {
-  /** At most one id per registration. */
-  readonly keptAtClose = new Set<ContactId>();
   readonly #deps: CallDeps;
   readonly #node: RegistrarDeps;
 
@@ -71,12 +69,25 @@ export class ExactVersions implements Versions, IdRules {
     return builder.nextOf(previousVersion, builder.read(contact));
   }
 
-  isGrowOnlySet(version: PackedContact): boolean {
-    return this.#node.arbitration.isGrowOnlySet(encodedOf(version));
+  kindOf(contact: Contact): ContactKind {
+    return this.#node.arbitration.kindOf({ id: contact.id, contact });
   }
 
-  outlivesHost(version: PackedContact): boolean {
-    return this.#node.arbitration.outlivesHost(encodedOf(version));
+  beginsNewPart(version: PackedContact): boolean {
+    const { contacts } = this.#deps;
+    const addition = encodedOf(version);
+    return contacts.hostsSet(addition.id) && contacts.beginsNewPart(addition);
+  }
+
+  addToSet(version: PackedContact): void {
+    const { sets } = this.#deps.contacts;
+    const part = encodedOf(version);
+    if (sets.isPart(part)) sets.addEarlier(part);
+  }
+
+  rememberRead(version: PackedContact): void {
+    const set = encodedOf(version);
+    if (this.#node.arbitration.isGrowOnlySet(set)) this.#deps.contacts.sets.addToCached(set);
   }
 
   readerOfSet(contact: ContactInput & { readonly id: ContactId }): ReturnType<Versions['readerOfSet']> {
@@ -136,12 +147,9 @@ export class ExactVersions implements Versions, IdRules {
     if (ourContact === undefined || !endRegistration(this.#deps, ourContact, 'always', caller)) onDone();
   }
 
-  keepAtClose(id: ContactId): void {
-    if (this.own(id) !== undefined) this.keptAtClose.add(id);
-  }
-
   /** Sends a withdrawal for a contact that this process has not registered. */
   retract({ contact }: PackedContact): void {
+    if (this.kindOf(contact) === 'grow-only') return;
     const withdrawal = this.#deps.builder.withdrawalOf(EncodedContact.from(contact));
     // Do not withdraw an id that this process has registered, because that registration is the newer state.
     if (withdrawal === undefined || this.own(withdrawal.id) !== undefined) return;

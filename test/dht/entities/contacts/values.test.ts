@@ -65,8 +65,10 @@ describe('Values', () => {
       return union(incumbent, candidate);
     });
     const c = copyAt('c', { data: ['c'] });
-    for (let i = 0; i < 3; i++) values.arbitrate([a, b, c]);
-    expect(calls).to.equal(2);
+    values.arbitrate([a, b, c]);
+    const first = calls;
+    for (let i = 0; i < 2; i++) values.arbitrate([a, b, c]);
+    expect(calls).to.equal(first);
     expect(values.arbitrate([a, b, copyAt('c', { data: ['d'] })])?.contact.contact.data).to.deep.equal([
       'a',
       'b',

@@ -54,7 +54,8 @@ describe('unregister with a contact', () => {
         for (let round = 0; round < 3; round++) {
           await host.register(contact);
           expect(await host.unregister(contact)).to.equal(true);
-          expect(await found(other)).to.equal(undefined);
+          // A grow-only set remains.
+          expect((await found(other)) === undefined).to.equal(label !== 'gSet');
         }
       }));
 

@@ -27,8 +27,11 @@ const RETRY_PAUSE_MS = 100;
 const MAX_ATTEMPTS = 50;
 
 /** Converts a copy to the form in which it is sent to another holder. */
-export function handedOverOf({ contact, expiresAt, stamp, host, leaseMs }: Copy, now: number): HandedOver {
-  const ttlSeconds = Math.ceil(Math.min(expiresAt - now, limits.registrationMs) / 1_000);
+export function handedOverOf(copy: Copy, now: number): HandedOver {
+  const { contact, expiresAt, stamp, host, leaseMs, isGrowOnly } = copy;
+  // The later expiry of a set wins, so it would rise with each handoff.
+  const round = isGrowOnly ? Math.floor : Math.ceil;
+  const ttlSeconds = round(Math.min(expiresAt - now, limits.registrationMs) / 1_000);
   return { contact, ttlSeconds, origin: { stamp, host, leaseMs } };
 }
 

@@ -10,8 +10,8 @@
 //   `reconciler.ts`).
 // - The receiver has each copy confirmed by its host, because any peer can hand off any contact
 //   (`handoff-receiver.ts`).
-// - A grow-only set also has elements whose hosts have left. Its merge travels with the copies (`handed-merges.ts`), and
-//   its holders compare their merges (`set-repair.ts`).
+// - A grow-only set has no host to ask, and is stored at once (`hostless-copies.ts`). Its holders also compare their
+//   versions (`set-repair.ts`).
 //
 // Invariant: a node says "not found" only if it would have the id's copy. Otherwise it
 // marks its response as `unsure`, and finds retry while most responses carry that mark.
@@ -33,20 +33,19 @@ import type { ContactId } from '../../../../base/id/contact-id.js';
 import { mark } from '../../../../base/mark.js';
 import type { Patience } from '../../../../base/runtime/patience.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
-import type { Unsure } from '../../../../base/wire/messages.js';
+import type { HandedOver, Unsure } from '../../../../base/wire/messages.js';
 import type { Reach } from '../../../../base/wire/reach.js';
 import type { SessionPool } from '../../../../net/session/session-pool.js';
 import { times } from '../../../times.js';
 import type { HostChecks } from '../../confirm/host-checks.js';
 import type { HostCopy } from '../../contacts/copy.js';
 import { HOLDER_MARGIN, type Holder } from '../holder.js';
-import { HandedMerges } from '../sets/handed-merges.js';
-import { SetCompletion, type SetCompletionDeps } from '../sets/set-completion.js';
 import { SetRepair, type SetRepairDeps } from '../sets/set-repair.js';
 import { Departure, type DepartureDeps, NEIGHBOURS_TO_NOTIFY } from './departure.js';
 import { FellowHolders } from './fellow-holders.js';
 import { HandoffReceiver } from './handoff-receiver.js';
 import { Holdings } from './holdings.js';
+import { HostlessCopies, type HostlessCopiesDeps } from './hostless-copies.js';
 import { Reconciler, type ReconcilerDeps } from './reconciler.js';
 import { Share, type ShareDeps } from './share.js';
 import { ShareSender, type ShareSenderDeps } from './share-sender.js';
@@ -60,7 +59,7 @@ const SMALL_TABLE = 3 * NEIGHBOURS_TO_NOTIFY;
 /** Some of these are still undefined while `Handoff` is constructed, because `serve` creates them later. */
 export interface HandoffDeps
   extends ReconcilerDeps,
-    SetCompletionDeps,
+    HostlessCopiesDeps,
     SetRepairDeps,
     ShareDeps,
     ShareSenderDeps,
@@ -83,9 +82,8 @@ export class Handoff {
   readonly share: Share;
   readonly shareSender: ShareSender;
   readonly setRepair: SetRepair;
-  readonly #merges: HandedMerges;
+  readonly #hostless: HostlessCopies;
   readonly #holdings: Holdings;
-  readonly #setCompletion: SetCompletion;
   readonly #fellowHolders: FellowHolders;
   readonly #startedAt: number;
   #departure: Departure | undefined;
@@ -95,16 +93,14 @@ export class Handoff {
   constructor(deps: HandoffDeps) {
     this.#deps = deps;
     this.#startedAt = deps.options.runtime.now();
-    this.#setCompletion = new SetCompletion(deps);
+    this.#hostless = new HostlessCopies(deps);
     this.#fellowHolders = new FellowHolders(deps);
     this.receiver = this.#createReceiver();
-    this.#merges = new HandedMerges(deps, this.receiver);
-    this.#holdings = new Holdings(deps, this.receiver, this.#merges);
+    this.#holdings = new Holdings(deps, this.receiver);
     this.setRepair = new SetRepair(deps, this.#holdings);
     this.share = new Share(deps);
     this.shareSender = new ShareSender(deps, this.#holdings);
     this.reconciler = new Reconciler(deps, this.#holdings, this.shareSender);
-    deps.contacts.registrations.onChange(({ id, contact }) => contact ?? this.onPartEnded(id));
   }
 
   #createReceiver(): HandoffReceiver {
@@ -118,11 +114,9 @@ export class Handoff {
       isJoining: () => this.share.isFetching,
       isWanted: (contact, isFromClosingNode) => this.#isWanted(contact, isFromClosingNode),
       onQueued: (id, isFromClosingNode) => this.#forwardUnconfirmed(id, isFromClosingNode),
-      onPossibleMerge: (contact, from) => this.#takeMerge(contact, from),
+      takeIfHostless: (copy, isFromClosingNode, from) => this.#takeIfHostless(copy, isFromClosingNode, from),
       askHost: (copy) => this.#deps.hostChecks.ask(copy),
       askHostWithin: (copy, waitMs) => this.#deps.hostChecks.askWithin(copy, waitMs, maxFailureAgeMs),
-      onHostAbsent: (copy) => this.#setCompletion.onHostAbsent(copy),
-      onDenied: ({ contact }) => this.onPartEnded(contact.id),
       store: (copy) => this.#storeConfirmed(copy),
     });
   }
@@ -215,13 +209,10 @@ export class Handoff {
   onCopyArrived(id: ContactId): void {
     // A handed-off copy needs no confirmation once its host has announced it.
     this.receiver.drop(id, (copy) => this.#isStored(copy));
+    this.#hostless.storeWaitingMerge(id);
     this.#fellowHolders.schedulePings();
     this.shareSender.forwardToNewcomers(id);
     this.#departure?.onCopyArrived(id);
-  }
-
-  onPartEnded(id: ContactId): void {
-    this.#merges.onPartEnded(id);
   }
 
   #isStored({ contact, host, stamp }: HostCopy): boolean {
@@ -241,19 +232,18 @@ export class Handoff {
     this.#departure?.onCopyArrived(id);
   }
 
-  /** Returns whether our arbiter is known to merge the contact. */
-  #takeMerge(contact: EncodedContact, from: EncodedContact | undefined): boolean {
-    this.#merges.add(contact, from);
-    this.#merges.storeIfSetExists(contact.id);
-    this.#setCompletion.onPossibleMerge(contact);
-    const { arbitration } = this.#deps;
-    return arbitration.isKnownToMerge(contact) && !arbitration.isLeasedSet(contact);
+  #takeIfHostless(copy: HandedOver, isFromClosingNode: boolean, from: EncodedContact | undefined): boolean {
+    if (!this.#hostless.isHostless(copy)) return false;
+    const { contact } = copy;
+    const isWanted =
+      this.#deps.contacts.held.hasId(contact.id) || this.#mayBeHolder(contact, isFromClosingNode);
+    if (isWanted && this.#hostless.take(copy, from)) this.onCopyArrived(contact.id);
+    return true;
   }
 
   #storeConfirmed(copy: HostCopy): void {
     this.#deps.contacts.replicas.storeFromHost(copy);
-    this.#merges.storeIfSetExists(copy.contact.id);
-    this.#setCompletion.onConfirmed(copy.contact.id);
+    this.#hostless.storeWaitingMerge(copy.contact.id);
     this.#fellowHolders.schedulePings();
   }
 
@@ -347,12 +337,13 @@ export class Handoff {
 
   /** Whether the contact is valid, this node lacks it, and this node may be one of its holders. */
   #isWanted(contact: EncodedContact, isFromClosingNode: boolean): boolean {
-    const { routing, contacts } = this.#deps;
-    // The host may have sent this copy itself since the merge arrived.
-    this.#merges.storeIfSetExists(contact.id);
+    const { contacts } = this.#deps;
     if (contacts.held.has(contact) || contacts.registrations.get(contact.id)?.equals(contact)) return false;
-    // Trust a closing sender's choice, because the closer nodes in our routing table may be closing too.
-    if (!isFromClosingNode && routing.isTooFarToHold(contact.key, undefined, HOLDER_MARGIN)) return false;
-    return !(contact.parse() instanceof Refusal);
+    return this.#mayBeHolder(contact, isFromClosingNode) && !(contact.parse() instanceof Refusal);
+  }
+
+  /** Trusts a closing sender's choice, because the closer nodes in our routing table may be closing too. */
+  #mayBeHolder({ key }: EncodedContact, isFromClosingNode: boolean): boolean {
+    return isFromClosingNode || !this.#deps.routing.isTooFarToHold(key, undefined, HOLDER_MARGIN);
   }
 }

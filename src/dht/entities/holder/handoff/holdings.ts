@@ -15,7 +15,6 @@ import type { ResolvedOptions } from '../../../options.js';
 import type { Contacts } from '../../contacts/contacts.js';
 import type { Copy } from '../../contacts/copy.js';
 import type { NodeDeps } from '../../deps.js';
-import type { HandedMerges } from '../sets/handed-merges.js';
 import { handedOverOf } from './handoff-frames.js';
 import type { HandoffReceiver } from './handoff-receiver.js';
 
@@ -33,13 +32,11 @@ const MAX_SLICES = 64;
 export class Holdings {
   readonly #deps: HoldingsDeps;
   readonly #receiver: HandoffReceiver;
-  readonly #merges: HandedMerges | undefined;
   /** Several nodes often get the same set in a row. */
   #lastSliced: { readonly whole: Uint8Array; readonly slices: readonly EncodedContact[] } | undefined;
   #isClosed = false;
 
-  constructor(deps: HoldingsDeps, receiver: HandoffReceiver, merges?: HandedMerges) {
-    this.#merges = merges;
+  constructor(deps: HoldingsDeps, receiver: HandoffReceiver) {
     this.#deps = deps;
     this.#receiver = receiver;
   }
@@ -67,8 +64,6 @@ export class Holdings {
     const ownCopy = contacts.registrations.has(id) ? contacts.ownCopy(id) : undefined;
     const copies: Copy[] = [...contacts.held.copiesOf(id), ...this.#receiver.unconfirmedCopiesOf(id)];
     if (ownCopy !== undefined) copies.push(ownCopy);
-    const waitingMerge = this.#merges?.waitingFor(id);
-    if (waitingMerge !== undefined) copies.unshift(waitingMerge);
     return copies;
   }
 
@@ -87,7 +82,7 @@ export class Holdings {
   /** Contacts of the usual size whose merge is the large set. Each is what remains of the set, abridged. */
   #slicesOf(set: EncodedContact): readonly EncodedContact[] {
     if (this.#lastSliced?.whole === set.bytes) return this.#lastSliced.slices;
-    const { abridged, ownPartOf } = this.#deps.arbitration.largeSets.rulesOf(set.id) as LargeSetRules;
+    const { abridged, ownPartOf } = this.#deps.arbitration.largeSets.rulesOf(set) as LargeSetRules;
     const slices: EncodedContact[] = [];
     for (let rest = set.contact; slices.length < MAX_SLICES; ) {
       const part = abridged.arbiter(undefined, rest);

@@ -52,11 +52,11 @@ const GATHER_MS = 2_000;
 /** A node that joins repeatedly gets replicas only once in this time. */
 const MIN_RESEND_INTERVAL_MS = 30_000;
 /**
- * How many holders send an id that has several copies, such as a grow-only set with one copy per host. A single
- * sender could be dead or lack some copies, and lookups would take the new holder's partial set for the whole.
+ * How many holders send a grow-only set, or an id that has several copies. A single
+ * sender could be dead or lack some elements, and lookups would take the new holder's partial set for the whole.
  */
 const SENDERS_PER_SET = 3;
-/** A replica with less of its lifetime left is not sent: its host should republish it soon, or has stopped doing so. */
+/** A host's copy with less of its lifetime left is not sent: the host should republish it soon, or has stopped doing so. */
 const MIN_LIFETIME_LEFT = 0.5;
 
 const isIn = (nodes: readonly EncodedContact[], { id }: EncodedContact) =>
@@ -243,7 +243,7 @@ export class Reconciler {
     const senders = holdersAmong(key, copies, nodesBefore, this.#deps).filter(
       (node) => node === self || (holders.includes(node) && !isNew(node) && !isIn(settling, node)),
     );
-    const senderCount = replicas.length > 1 ? SENDERS_PER_SET : 1;
+    const senderCount = replicas.length > 1 || replicas[0]?.isGrowOnly ? SENDERS_PER_SET : 1;
     mark('a holder replaces departed ones that were all far from it', () => {
       const { routing, options } = this.#deps;
       const near = closestOf(self.key, [...departed, ...routing.contacts()], 3 * options.replicas);
@@ -253,8 +253,8 @@ export class Reconciler {
   }
 
   #replicasOf(id: ContactId): readonly Copy[] {
-    const isFresh = ({ expiresAt, contact }: Copy) =>
-      expiresAt - this.#now >= MIN_LIFETIME_LEFT * lifetimeMsOf(contact);
+    const isFresh = ({ expiresAt, contact, isGrowOnly }: Copy) =>
+      isGrowOnly || expiresAt - this.#now >= MIN_LIFETIME_LEFT * lifetimeMsOf(contact);
     return this.#holdings.replicasOf(id).filter(isFresh);
   }
 

@@ -22,6 +22,7 @@ import type { Writes } from '../writes.js';
 import type { Overlaps } from './overlaps.js';
 
 export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'reports' | 'alarms'> {
+  readonly now: () => number;
   readonly writes: Writes;
   readonly calls: CallQueue;
   readonly overlaps: Overlaps;

@@ -17,8 +17,6 @@ export interface Overlap {
   lastUnregister: number;
   /** The running read of the id's set. */
   setRead: Promise<EncodedContact | undefined> | undefined;
-  /** Whether the last read has found all that this node knew of the set, and nothing has been sent since. */
-  isMergeHeld: boolean;
   /**
    * True if one of the calls has created the registration, and none has succeeded since. If they all fail, the
    * registration is rolled back.
@@ -48,7 +46,6 @@ export class Overlaps {
       lastCallApplied: 0,
       lastUnregister: 0,
       setRead: undefined,
-      isMergeHeld: false,
       isTentative: false,
       refusal: undefined,
       beaten: undefined,
@@ -66,14 +63,6 @@ export class Overlaps {
 
   has(id: ContactId): boolean {
     return this.#byId.has(id);
-  }
-
-  /** It is true for one send only, because a resend may go to other holders. */
-  takeIsMergeHeld(id: ContactId): boolean {
-    const overlap = this.#byId.get(id);
-    if (!overlap?.isMergeHeld) return false;
-    overlap.isMergeHeld = false;
-    return true;
   }
 
   /** Tells the running calls for the id, if any, that most holders have refused this version. */

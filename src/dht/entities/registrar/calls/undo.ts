@@ -9,10 +9,7 @@ import { endWithoutWithdrawal, RollbackCall } from './unregister-call.js';
 export function undo(deps: CallDeps, { id, before, refusal }: Write): void {
   const replaced = before?.registration;
   if (replaced !== undefined) {
-    const { lifetimeSeconds } = replaced;
     registerExactly(deps, replaced, NO_CALLER, { keepsStamp: true });
-    // A version with the default lifetime has just inherited that of the refused one.
-    replaced.lifetimeSeconds = lifetimeSeconds;
   } else if (refusal === 'ID_KEY_MISMATCH') {
     endWithoutWithdrawal(deps, id);
   } else {

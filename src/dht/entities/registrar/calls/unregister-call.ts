@@ -27,7 +27,9 @@ export function endRegistration(
   const { contacts, self, relayed, announcer, writes } = deps;
   const { id } = contact;
   const ourContact = contacts.registrations.get(id);
-  const withdrawal = ourContact === undefined ? undefined : self.withdrawalOf(ourContact);
+  // A grow-only set is never withdrawn. Its host only stops renewing it.
+  const withdrawal =
+    ourContact === undefined || contacts.hostsSet(id) ? undefined : self.withdrawalOf(ourContact);
   if (id === self.contact.id) return false;
   if (condition === 'unlessOutdated' && contacts.hasNewerVersion(contact)) return false;
   contacts.release(id, withdrawal);

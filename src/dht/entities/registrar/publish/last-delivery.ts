@@ -1,8 +1,7 @@
 // A closing host's last attempt to deliver its additions to sets.
 //
-// Problem: one receipt is enough for a write, because its host goes on sending it to the other holders. But an addition
-// must outlast its host, and nobody can confirm it afterwards. Finds then ignore it unless half of the holders have it,
-// since a few may have missed the set's deletion.
+// Problem: one receipt is enough for a write, because its host goes on sending it to the other holders. An addition must
+// outlast its host. The holders do pass it on among themselves, but that takes seconds, in which finds may miss it.
 //
 // Invariant: an addition that most holders have missed is either delivered to half of them, or reported.
 

@@ -77,7 +77,7 @@ export class Ledger {
   constructor(deps: LedgerDeps, maxLeaseMs: number, listensSince: number) {
     const { runtime, heldBytes } = deps.options;
     this.#deps = deps;
-    this.#maxNames = MAX_NAMES * Math.max(1, heldBytes / limits.heldBytes);
+    this.#maxNames = Math.floor(MAX_NAMES * Math.max(1, heldBytes / limits.heldBytes));
     this.#maxLeaseMs = maxLeaseMs;
     this.#listensSince = this.#forgotAt = this.#sweptAt = listensSince;
     this.#lastEdition = Math.floor(randomFraction(runtime) * 2 ** 47 + randomFraction(runtime) * 2 ** 15);

@@ -80,18 +80,6 @@ describe('HandoffReceiver', () => {
     expect(receiver.size).to.equal(0);
   });
 
-  it('reports an absent host at each attempt, but not again for the finds that ask it in between', async () => {
-    let reports = 0;
-    const { runtime, receiver } = world(() => SILENT, undefined, { onHostAbsent: () => reports++ });
-    const [copy] = hostedAt(host, 1) as [HandedOver];
-    receiver.enqueue([copy]);
-    await runtime.advance(1_000);
-    for (let finds = 0; finds < 10; finds++) await receiver.confirmNow(copy.contact.id, 1_000);
-    expect(reports).to.equal(1);
-    await runtime.advance(10 * MINUTE);
-    expect(reports).to.equal(6);
-  });
-
   it('drops the replicas of a host that it may not dial', async () => {
     const { runtime, asked, receiver } = world(() => ({ type: 'trusted' }));
     receiver.enqueue(hostedAt(host, 1));

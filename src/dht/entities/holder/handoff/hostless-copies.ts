@@ -1,0 +1,57 @@
+// Takes the handed-off copies that no host can confirm. Their sender needs the same right as a host that announces them.
+//
+// A grow-only set is stored at once. The merge of an entity must not outlast that entity's hosts, so it waits until one of
+// them has confirmed its own copy.
+
+import { Refusal } from '../../../../base/errors.js';
+import type { ContactId } from '../../../../base/id/contact-id.js';
+import { limits } from '../../../../base/limits.js';
+import { LatestMap } from '../../../../base/runtime/latest-map.js';
+import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
+import type { HandedOver } from '../../../../base/wire/messages.js';
+import { times } from '../../../times.js';
+import { asConfirmed, asMerge, type Copy, NO_STAMP, unconfirmedCopy } from '../../contacts/copy.js';
+import type { NodeDeps } from '../../deps.js';
+
+export type HostlessCopiesDeps = Pick<NodeDeps, 'options' | 'arbitration' | 'contacts'>;
+
+export class HostlessCopies {
+  readonly #deps: HostlessCopiesDeps;
+  readonly #waitingMerges = new LatestMap<ContactId, Copy>(limits.waitingMerges);
+
+  constructor(deps: HostlessCopiesDeps) {
+    this.#deps = deps;
+  }
+
+  isHostless({ contact, origin }: HandedOver): boolean {
+    const { arbitration, contacts } = this.#deps;
+    if (!arbitration.mayMerge(contact.id) || contact.parse() instanceof Refusal) return false;
+    if (contacts.sets.isPart(contact)) return true;
+    const kind = arbitration.kindOf(contact);
+    return (
+      origin?.stamp === NO_STAMP && origin.host === undefined && (kind === 'merged' || kind === 'unknown')
+    );
+  }
+
+  /** Returns whether a set has grown. */
+  take({ contact, ttlSeconds }: HandedOver, from: EncodedContact | undefined): boolean {
+    const { contacts, options } = this.#deps;
+    if (contacts.screening.refusalOf(contact, { from, isAnnounced: true }) !== undefined) return false;
+    const now = options.runtime.now();
+    const expiresAt = now + Math.min(1_000 * ttlSeconds, limits.registrationMs);
+    if (contacts.sets.isPart(contact)) return ttlSeconds > 0 && contacts.sets.add(contact, expiresAt);
+    this.#waitingMerges.set(contact.id, asMerge(asConfirmed(unconfirmedCopy(contact, expiresAt), now)));
+    this.storeWaitingMerge(contact.id);
+    return false;
+  }
+
+  /** Stores the id's waiting merge, if this node has a host's copy by now. */
+  storeWaitingMerge(id: ContactId): void {
+    const { contacts, options } = this.#deps;
+    const merge = this.#waitingMerges.get(id);
+    if (merge === undefined || contacts.held.hostCountOf(id) === 0) return;
+    this.#waitingMerges.delete(id);
+    if (options.runtime.now() - (merge.seenAt as number) < times.settlingMs)
+      contacts.replicas.storeMerge(merge);
+  }
+}
