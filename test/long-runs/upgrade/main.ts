@@ -14,8 +14,19 @@ import { rollControlled } from './agents/controlled.js';
 import { openFolders, roll } from './agents/parts.js';
 import { ignoreTheStep } from './claims.js';
 import { inOneGroup, keptApart } from './nodes.js';
+import { rollWithSet } from './rolling-set.js';
 
-const PARTS = ['nodes', 'folders', 'rolling', 'control', 'claims', 'finds', 'sets', 'refused'] as const;
+const PARTS = [
+  'nodes',
+  'folders',
+  'rolling',
+  'pool',
+  'control',
+  'claims',
+  'finds',
+  'sets',
+  'refused',
+] as const;
 type Part = (typeof PARTS)[number];
 
 export const flags = {
@@ -63,6 +74,7 @@ function partsOf(
     nodes: async () => gate('nodes / processes of both releases in one group', await inOneGroup(packages)),
     folders: () => openFolders(packages, given.folders, given.seed),
     rolling: () => roll(packages, scratch),
+    pool: async () => gate('pool / a set through a rolling upgrade', await rollWithSet(packages, scratch)),
     control: () => rollControlled(packages, mkdtempSync(join(scratch, 'control-'))),
     claims: async () =>
       gate('claims / deploys that ignore the upgrade step', await ignoreTheStep(old, seeds)),

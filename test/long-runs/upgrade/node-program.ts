@@ -11,7 +11,7 @@ type Package = typeof import('../../../src/index.js') &
 export interface Start {
   /** The package that the node runs. */
   readonly folder: string;
-  readonly seeds: readonly Contact[];
+  readonly seeds: readonly (Contact | string)[];
   /** Whether `data.members` is a grow-only set. */
   readonly hasSets?: boolean;
 }
@@ -54,6 +54,7 @@ const calls = {
     })();
   },
 
+  close: (_: undefined) => node.close(),
   watched: (name: string) => watched.get(name),
   peers: (_: undefined) => node.routing.size,
   said: (_: undefined) => said,
