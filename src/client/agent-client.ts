@@ -85,6 +85,8 @@ type DeregisterOptions = CallOptions & {
   readonly all?: boolean | undefined;
   /** Called if the contact is a grow-only set, which keeps all elements until it expires. */
   readonly onSetRemains?: (() => void) | undefined;
+  /** Gets the agent's explanation if nothing was deleted. */
+  readonly onMiss?: ((message: string) => void) | undefined;
 };
 type MaintenanceOptions = CallOptions & { readonly reason?: string | undefined };
 
@@ -245,10 +247,13 @@ export class AgentClient {
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` if a program hosts it with the library.
    */
   async deregister(id: IdInput, options: DeregisterOptions = {}): Promise<boolean> {
-    checkCallOptions('deregister', options, 'all', 'onSetRemains');
-    const { all, onSetRemains, ...call } = options;
+    checkCallOptions('deregister', options, 'all', 'onSetRemains', 'onMiss');
+    const { all, onSetRemains, onMiss, ...call } = options;
     const request = { ...call, method: 'DELETE', query: { all: all || undefined } } as const;
-    const answer = await unlessUnknown(this.#connection.exchange(`contacts/${segment(id)}`, request));
+    const answer = await unlessUnknown(
+      this.#connection.exchange(`contacts/${segment(id)}`, request),
+      (miss) => onMiss?.(miss.message),
+    );
     if (answer?.headers.get('x-disgover-set-remains')) onSetRemains?.();
     return answer !== undefined;
   }

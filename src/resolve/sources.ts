@@ -71,6 +71,8 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
     const listed = cluster.listedParts(id);
     // An entity that fails its check is not listed, but caches of the network may still have it.
     if (listed !== undefined || cluster.healthOf(id) !== undefined) return listed;
+    // A grow-only set outlasts its hosts, but their addresses do not.
+    if (cluster.get(id) !== undefined) return undefined;
     last.drop(({ contact }) => isInstanceOf(contact, name));
     const miss = (noNodes?: DisgoverError) => {
       const error = whyMissIsUnproved(cluster, noNodes);

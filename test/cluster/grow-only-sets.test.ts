@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
-import { joinCluster } from '../../src/cluster/index.js';
+import { type Cluster, joinCluster } from '../../src/cluster/index.js';
 import type { Contact } from '../../src/index.js';
+import { resolver } from '../../src/resolve/index.js';
 import { AgentMachines } from '../support/agent-machines.js';
 import { Clusters } from '../support/clusters.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
@@ -26,6 +27,21 @@ describe('a set without leases in a cluster', () => {
         await startWithDepartedHost(group);
         for (const node of group.all) expect(namesIn(await node.find(POOL))).to.have.length(4);
       }));
+
+  it('gives the resolver no endpoint once its last host has left', () =>
+    new SimulatedGroup(1, growOnly).run(async (group) => {
+      const clusters = new Clusters(group);
+      await clusters.joinMany(3);
+      const names = resolver(clusters.clusters()[0] as Cluster, { runtime: group.runtime });
+      await group
+        .get('node-2')
+        .register({ name: 'pool', data: { workers: ['ada'], url: 'http://10.0.0.7' } });
+      await group.runtime.sleep(5_000);
+      expect(await names.endpoints('pool')).to.have.length(1);
+      await group.take('node-2').close();
+      await group.runtime.sleep(5_000);
+      expect(await names.endpoints('pool')).to.deep.equal([]);
+    }));
 
   it('is whole for a find with `alive` while its last host is listed but unresponsive', () =>
     new SimulatedGroup(1, growOnly).run(async (group) => {

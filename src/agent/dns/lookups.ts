@@ -44,7 +44,9 @@ export class Lookups {
   find(name: string): Promise<Contact | undefined> | undefined {
     const { cluster, registry, runtime } = this.#deps;
     const id = idOf(name);
-    if (this.isFailing(id)) return undefined;
+    // A grow-only set outlasts its hosts, but their addresses do not.
+    const isHostlessSet = cluster.listedParts(id) === undefined && cluster.get(id) !== undefined;
+    if (isHostlessSet || this.isFailing(id)) return undefined;
     const now = runtime.now();
     const last = this.#found.get(name) ?? this.#recent.get(name);
     if (last !== undefined && now < last.staleAt) return last.result;

@@ -23,6 +23,7 @@ type Collection = Record<string, unknown> | unknown[];
 
 /** The most calls of the arbiter for one contact, and the most entries that a variant keeps of each collection. */
 const MAX_TRIALS = 16;
+const ADDRESS_FIELDS = ['url', 'address', 'host', 'port'];
 const NOWHERE = { type: 'tcp', host: 'example.invalid', port: 1 };
 const NONE: Unions = { paths: [], isWhole: false, hasElements: false };
 
@@ -66,9 +67,11 @@ function findUnions(arbiter: ArbiterFunction, contact: Contact): Unions {
   const isWhole = coversEntries(['data'], data);
   if (paths.length > 0) return { paths, isWhole, hasElements };
   const result = tryUnion(['data'], data);
-  // `{ ...winner, data: { ...a.data, ...b.data } }` also describes one server, whose updates are patches.
-  const mayBePatch = !Array.isArray(data) && result?.transport !== undefined;
-  return result === undefined ? NONE : { paths, isWhole: !mayBePatch, hasElements };
+  // `{ ...a.data, ...b.data }` also describes one server, whose updates are patches. Its address must not outlast it.
+  const isServer = ADDRESS_FIELDS.some((field) =>
+    /^(?:string|number)$/.test(typeof Object(contact.data)[field]),
+  );
+  return result === undefined ? NONE : { paths, isWhole: !isServer, hasElements };
 }
 
 /** The arbiter's result for two variants, if it has the new element of each. */

@@ -7,7 +7,7 @@ import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
 import { nameFlag, targetOf } from '../input/flags.js';
 import { idText } from '../output/contact-text.js';
 import { NegativeAnswer } from '../output/failure.js';
-import { missAtAgent, notFound, unlessRefused } from '../output/miss.js';
+import { missAtAgent, notFound } from '../output/miss.js';
 import { askOnlyAgent } from '../requests/question.js';
 
 interface Flags extends AgentFlags {
@@ -32,10 +32,12 @@ export function define(command: Command, context: Context): void {
       setRemains = true;
     };
     await askOnlyAgent(flags, context, async (agent, call) => {
-      if (await agent.deregister(target, { ...call, all, onSetRemains })) return;
-      // The agent would have withdrawn any other contact that it finds, or said why not.
-      if (await unlessRefused(agent.find(target, call)))
-        throw new NegativeAnswer('NOT_FOUND', `this agent has no part of ${idText(target)}; ${SET_REMAINS}`);
+      let why = '';
+      const onMiss = (message: string) => {
+        why = message.replace(/^\w+: /, '').replace('?all=true', '--all');
+      };
+      if (await agent.deregister(target, { ...call, all, onSetRemains, onMiss })) return;
+      if (why.includes('part of the set')) throw new NegativeAnswer('NOT_FOUND', `${idText(target)}: ${why}`);
       throw notFound(target, await missAtAgent(agent, target, call));
     });
     context.output.result({ id: target, ...(setRemains ? { setRemains } : {}) }, () => [

@@ -31,6 +31,12 @@ describe('the kind of a contact', () => {
     ['a union that is the data', (a, b) => ({ ...b, data: [...a.data, ...b.data] }), ['a'], 'grow-only'],
     ['a union beside other data', ofKeys, { port: 1, all: { a: 1 } }, 'merged'],
     ['a union without elements', ofKeys, { all: {} }, 'merged'],
+    [
+      'a union of the keys of data',
+      (a, b) => ({ ...b, data: { ...a.data, ...b.data } }),
+      { job: 1 },
+      'grow-only',
+    ],
     ['patches of a server', (a, b) => ({ ...b, data: { ...a.data, ...b.data } }), { port: 1 }, 'merged'],
     ['a function that picks', (_, b) => b, { all: { a: 1 } }, 'unknown'],
     ['a function that throws', (a) => a.no.such, { all: { a: 1 } }, 'unknown'],

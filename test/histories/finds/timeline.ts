@@ -56,6 +56,8 @@ export class Timeline {
   readonly #cuts = new Set<{ readonly group: readonly string[] | undefined }>();
   readonly #pastCuts: { readonly from: number; readonly to: number }[] = [];
   #places = 0;
+  /** When the last listening node stopped, and took all copies along. */
+  #emptiedAt = -Infinity;
 
   constructor(scene: Scene<FindHistory>) {
     this.#scene = scene;
@@ -151,6 +153,7 @@ export class Timeline {
     this.disturb('stop');
     machine.stoppedAt = this.now;
     machine.wasKilled = close === undefined;
+    if (this.up.every(({ isClientOnly }) => isClientOnly)) this.#emptiedAt = this.now;
     if (close !== undefined) await close();
     machine.hasEnded = true;
     this.#scene.group.kill(machine.address);
@@ -235,7 +238,7 @@ export class Timeline {
   /** Whether nodes have only come and gone one by one, from a minute before `from` on. */
   isGentle(from: number): boolean {
     const isRough = this.#disturbances.some(({ type, at }) => type === 'upheaval' && at > from - SETTLE_MS);
-    return !isRough && this.#cuts.size === 0 && !this.#history.isMixed;
+    return !isRough && this.#emptiedAt < from && this.#cuts.size === 0 && !this.#history.isMixed;
   }
 
   /**
@@ -253,6 +256,7 @@ export class Timeline {
     // The writer is a holder like any other if it has stopped after `writerUntil`.
     return (
       !this.#history.isMixed &&
+      this.#emptiedAt < from &&
       !stopped.some((one) => (one !== writer || one.stoppedAt > writerUntil) && mayLose(one))
     );
   }

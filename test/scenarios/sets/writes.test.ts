@@ -1,7 +1,10 @@
 // What one host can add to a set, and what it is told about an addition that has no effect.
 
 import { expect } from 'chai';
+import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
+import { union } from '../../../arbiters/union.js';
+import { vectorClock } from '../../../arbiters/vector-clock.js';
 import type { Contact, Disgover } from '../../../src/index.js';
 import { withSets } from '../../../src/plugin.js';
 import { expectCode } from '../../support/expect-code.js';
@@ -121,4 +124,55 @@ describe('the fields beside a set', () => {
           await group.runtime.sleep(6_000);
           for (const node of group.all) expect(Object((await node.find(POOL))?.data).release).to.equal('v10');
         }));
+});
+
+describe('jobs that confirm each other and close while all other nodes are paused', () => {
+  for (const pauseMs of [2_000, 6_000])
+    it(`lose no element in a pause of ${pauseMs} ms`, () =>
+      new SimulatedGroup(1, growOnly).run(async (group) => {
+        const reader = await group.start('reader');
+        const jobs = [await group.start('a', ['reader']), await group.start('b', ['reader'])];
+        await group.runtime.sleep(20_000);
+        const heal = group.pause(reader);
+        await Promise.all(jobs.map((job, i) => job.register(workers({ [`job-${i}`]: 1 }))));
+        await Promise.all([
+          ...jobs.map((job) => job.close()),
+          group.runtime.sleep(pauseMs - 1_500).then(heal),
+        ]);
+        await group.start('next', ['reader']);
+        expect(namesIn(await reader.find(POOL, { fresh: true }))).to.have.members(['job-0', 'job-1']);
+      }));
+});
+
+describe('a full union of compose', () => {
+  it('refuses the newcomer, and keeps every acknowledged element', () => {
+    const options = compose({ rest: vectorClock(), fields: { 'data.workers': union({ maxEntries: 6 }) } });
+    return among(options, async (group) => {
+      const add = (i: number) => group.get(`node-${i % 2}`).register(workers({ [`w${i}`]: 1 }));
+      for (let i = 0; i < 6; i++) await add(i);
+      for (let i = 6; i < 12; i++) await expectCode(add(i), 'ERR_SET_FULL');
+      const found = await group.get('node-4').find(POOL, { fresh: true });
+      expect(namesIn(found)).to.have.members(['w0', 'w1', 'w2', 'w3', 'w4', 'w5']);
+    });
+  });
+});
+
+describe('a plain function that merges the fields of data', () => {
+  const arbiter = (a: Contact | undefined, b: Contact) => ({
+    ...b,
+    data: { ...Object(a?.data), ...Object(b.data) },
+  });
+
+  for (const [what, first, expected] of [
+    ['keeps the elements of a closed job', { first: 1 }, { first: 1, second: 2 }],
+    ['ends a closed server, also after an update without its address', { url: 'http://10.0.0.7' }, undefined],
+  ] as const)
+    it(what, () =>
+      among({ arbiter }, async (group, writer) => {
+        for (const data of [first, { second: 2 }]) await writer.register({ ...POOL, data });
+        await writer.close();
+        await group.runtime.sleep(31_000);
+        expect((await group.get('node-1').find(POOL))?.data).to.deep.equal(expected);
+      }),
+    );
 });

@@ -64,13 +64,22 @@ export class GrowOnlySets {
     const { arbitration } = this.#deps;
     if (!arbitration.mayMerge(contact.id)) return false;
     const kind = arbitration.kindOf(contact);
-    if (kind === 'grow-only' || kind === 'leased') return kind === 'grow-only';
+    if (kind === 'grow-only' || kind === 'leased')
+      return kind === 'grow-only' && !this.#patchesOwnEntity(contact);
     const set = this.stored(contact.id) ?? this.cached(contact.id);
     if (set === undefined) return false;
     if (this.#emptyParts.has(contact)) return true;
     if (!arbitration.isGrowOnlySet(arbitration.decide(set.contact, contact))) return false;
     this.#emptyParts.add(contact);
     return true;
+  }
+
+  /** An update that leaves out the address of this node's server looks like a set by itself. */
+  #patchesOwnEntity(contact: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    const own = this.#stores.registrations.get(contact.id);
+    if (own === undefined || own === contact || arbitration.kindOf(own) !== 'merged') return false;
+    return !arbitration.isGrowOnlySet(arbitration.decide(own, contact));
   }
 
   /** Merges a version into the stored set, or begins that with it. Returns whether the set has changed. */

@@ -20,6 +20,7 @@ import { idOfName, quoteEntity } from '../../../base/id/name.js';
 import { limits } from '../../../base/limits.js';
 import { checkWeight } from '../../../base/weight.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { isSameJson } from '../../../base/wire/json.js';
 import { lacksAddressType } from '../../contact-input.js';
 import { ignoredElementOf } from './contact-match.js';
 import type { RegistrarDeps } from './deps.js';
@@ -37,9 +38,17 @@ export class Preflight {
     this.#winners = winners;
   }
 
-  /** Whether the contact adds to a grow-only set, which must be read first. */
+  /** Whether the contact adds to a grow-only set. */
   isAddition(contact: EncodedContact): boolean {
     return this.#deps.contacts.sets.isPart(contact);
+  }
+
+  /** Whether the holders' value must be read first. The unions of `compose` drop elements when they are full, as a set does. */
+  needsRead(contact: EncodedContact): boolean {
+    const { arbitration, options } = this.#deps;
+    if (!arbitration.mayMerge(contact.id)) return false;
+    const isBounded = arbiterFor(options.arbiter, contact.id).kind === 'mergesFields';
+    return this.isAddition(contact) || (isBounded && arbitration.kindOf(contact) === 'merged');
   }
 
   /** Whether refused elements must not stay registered. At a new holder, they would take the places of older ones. */
@@ -91,7 +100,8 @@ export class Preflight {
       arbitration.isShared(version) &&
       declared.excessOf(version.contact);
     if (excess) return new Refusal('CONTACT_TOO_LARGE', excess);
-    if (!this.isAddition(version)) return undefined;
+    if (arbitration.isLeasedSet(version)) return this.#refusalByListedParts(version, previous);
+    if (!this.needsRead(version)) return undefined;
     if (version.isLarge)
       return new Refusal(
         'CONTACT_TOO_LARGE',
@@ -99,6 +109,15 @@ export class Preflight {
       );
     const set = contacts.knownSet(version.id, foundSet);
     return set && this.#refusalBySet(set, version);
+  }
+
+  /** An object would hide the arrays of all other members. A set's only host may change its form. */
+  #refusalByListedParts(part: EncodedContact, previous: EncodedContact | undefined): Refusal | undefined {
+    const { arbitration, contacts } = this.#deps;
+    const listed = contacts.listed(part.id);
+    if (listed === undefined || isSameJson(listed.contact.data, previous?.contact.data)) return undefined;
+    const mismatch = arbitration.mismatchOf(listed, part);
+    return mismatch === undefined ? undefined : new Refusal('BAD_CONTACT', mismatch);
   }
 
   #refusalBySet(set: EncodedContact, part: EncodedContact): Refusal | undefined {
@@ -114,6 +133,7 @@ export class Preflight {
         'SET_FULL',
         `the set has no room for the new elements: ${remedyFor(set, rules, arbiter)}`,
       );
+    if (!this.isAddition(part)) return undefined;
     const paths = rules?.custom?.paths ?? arbiter.fieldPaths ?? ['data'];
     const given = arbitration.decide(undefined, part);
     const ignored = ignoredElementOf(
@@ -125,7 +145,7 @@ export class Preflight {
     if (ignored === undefined) return undefined;
     return new Refusal(
       'SUPERSEDED',
-      `${quoteEntity(part.id, part.contact)}: the set ignores ${ignored}, because its arbiter prefers what the set has. A set only grows: use another key, or an arbiter in which the later value wins`,
+      `${quoteEntity(part.id, part.contact)}: the set ignores ${ignored}, because its arbiter prefers what the set has. Give a value that it prefers, such as a later version or generation, or use another key`,
     );
   }
 

@@ -92,9 +92,9 @@ export class ExactVersions implements Versions, IdRules {
 
   readerOfSet(contact: ContactInput & { readonly id: ContactId }): ReturnType<Versions['readerOfSet']> {
     const { builder, preflight } = this.#deps;
-    const isAddition =
-      this.#node.arbitration.mayMerge(contact.id) && preflight.isAddition(builder.read(contact));
-    return isAddition ? async () => (await preflight.readSet(contact.id))?.contact : undefined;
+    const needsRead =
+      this.#node.arbitration.mayMerge(contact.id) && preflight.needsRead(builder.read(contact));
+    return needsRead ? async () => (await preflight.readSet(contact.id))?.contact : undefined;
   }
 
   check(version: PackedContact, foundSet: Contact | undefined): void {

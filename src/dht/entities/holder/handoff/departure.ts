@@ -10,12 +10,15 @@
 // rely on them.
 //
 // Invariant: once a pass has nothing to send, each copy is on `replicas` remaining nodes. The handoff stops
-// short of that if `close` times out, or if unresponsive nodes use up the time that `Patience` allows them.
+// short of that if `close` times out, or if unresponsive nodes use up the time that `Patience` allows them. But no host
+// repeats the elements of a grow-only set. So if only unresponsive nodes remain to take those, the node waits longer.
 
 import { DisgoverError } from '../../../../base/errors.js';
+import { provesExit } from '../../../../base/evidence.js';
 import { closestOf } from '../../../../base/id/closest-list.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../../../base/id/key.js';
+import { quoteId } from '../../../../base/id/name.js';
 import type { Patience } from '../../../../base/runtime/patience.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { ANY_COPY, type Nodes } from '../../../../base/wire/messages.js';
@@ -28,7 +31,7 @@ import { type Holdings, holdersAmong } from './holdings.js';
 
 export type DepartureDeps = Pick<
   NodeDeps,
-  'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner' | 'findNode'
+  'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner' | 'findNode' | 'reports' | 'liveness'
 >;
 
 interface Neighbour {
@@ -44,6 +47,8 @@ interface Neighbour {
     | 'leaving';
   /** The ids already sent to the neighbour: at most all ids that this node has. */
   readonly sentIds: Set<ContactId>;
+  /** Whether it has said that it closes, or refuses connections. Any other that has failed may still run. */
+  isGone?: boolean;
 }
 
 /** The requests in flight to one neighbour. */
@@ -67,6 +72,11 @@ const IDLE_PAUSE_MS = 50;
  * before it gives up.
  */
 const SLOW_AFTER_MS = times.closeSilenceMs / 3;
+
+/** How long a closing node tries to hand new elements of sets to unresponsive nodes. It is within the default `timeoutMs`. */
+const RESCUE_MS = 5_000;
+const RESCUE_PAUSE_MS = 250;
+const RESCUE_RECEIVERS = 3;
 
 export class Departure {
   readonly #deps: DepartureDeps;
@@ -105,6 +115,42 @@ export class Departure {
    * until `otherShutdownWork` resolves. Never rejects.
    */
   async run(otherShutdownWork: Promise<unknown>): Promise<void> {
+    await this.#handOff(otherShutdownWork);
+    await this.#rescueSets();
+  }
+
+  async #rescueSets(): Promise<void> {
+    const { alarms, options, reports, liveness } = this.#deps;
+    if ([...this.#neighbours.values()].some(({ state }) => state === 'staying')) return;
+    // The routing table may have dropped them a moment ago.
+    for (const node of liveness.recentlySilentNodes()) this.#addNeighbour(node, { wasFullyJoined: true });
+    const neighbours = [...this.#neighbours.values()].filter(({ isGone }) => !isGone);
+    if (neighbours.length === 0) return;
+    const ids: ContactId[] = [];
+    await this.#holdings.scan((id) => void (this.#setRepair.isUnsettled(id) && ids.push(id)));
+    if (ids.length === 0) return;
+    const endsAt = options.runtime.now() + RESCUE_MS;
+    let isDelivered = false;
+    const deliverTo = async (neighbour: Neighbour) => {
+      while (!isDelivered && !neighbour.isGone && options.runtime.now() < endsAt) {
+        neighbour.state = 'slow';
+        const hasArrived = await this.#startSending(neighbour, ids).done.then(
+          () => true,
+          () => false,
+        );
+        if (hasArrived) isDelivered = true;
+        else await alarms.sleep(RESCUE_PAUSE_MS);
+      }
+      if (!isDelivered) throw new DisgoverError('TIMEOUT', 'the receiver does not respond');
+    };
+    const receivers = neighbours.slice(0, RESCUE_RECEIVERS);
+    await Promise.race([Promise.any(receivers.map(deliverTo)).catch(() => {}), alarms.sleep(RESCUE_MS)]);
+    if (isDelivered || receivers.every(({ isGone }) => isGone)) return;
+    const detail = `the latest elements of ${quoteId(ids[0] as ContactId)} may be lost: this node closes, and no remaining one responds`;
+    reports.warn(new DisgoverError('UNCONFIRMED', detail));
+  }
+
+  async #handOff(otherShutdownWork: Promise<unknown>): Promise<void> {
     if (this.#holdings.size > 0) await this.#awaitOrMarkSlow(this.#notifyClosestNeighbours());
     let isOtherWorkDone = false;
     const otherWorkDone = otherShutdownWork.then(() => {
@@ -230,7 +276,10 @@ export class Departure {
    */
   async #request(neighbour: Neighbour, query: NodesQuery): Promise<Nodes> {
     const closingQuery = { ...query, closing: { withdrawsAll: false } };
-    const response = await this.#deps.findNode(neighbour.node, closingQuery, {});
+    const response = await this.#deps.findNode(neighbour.node, closingQuery, {}).catch((error) => {
+      neighbour.isGone ||= provesExit(error);
+      throw error;
+    });
     this.#recordResponse(neighbour, response);
     const carriedCopies = query.handedOver !== undefined;
     if (carriedCopies && neighbour.state === 'leaving')
@@ -242,6 +291,7 @@ export class Departure {
     // `#patience` ends the handoff if it makes no progress for too long. Any response counts as progress, unless
     // the receiver was full and turned the batch away.
     if (!isReceiverFull) this.#patience.onProgress();
+    neighbour.isGone ||= unsure === 'closing';
     if (unsure === 'closing') this.#setState(neighbour, 'leaving');
     else if (unsure === 'joining' && neighbour.wasFullyJoined) {
       // We assumed that this neighbour had its copies, but it is still joining. Choose all receivers again.
