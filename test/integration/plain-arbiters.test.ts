@@ -67,6 +67,6 @@ for (const type of ['tcp', 'ws'] as const)
       expect(await found(reader)).to.deep.equal(setOf('a', 'b', 'c'));
       expect(await restarted.call('unregister', part(restarted, 'c'))).to.equal(true);
       expect(await right.call('unregister', part(right, 'b'))).to.equal(true);
-      expect(await found(reader)).to.equal(undefined);
+      expect(await found(reader)).to.deep.equal(setOf('a', 'b', 'c'));
     });
   });

@@ -154,10 +154,13 @@ export class Parts {
 
   /** Updates the part after a client has come, gone, failed or recovered. Without leases, it loses no element. */
   updated(before: RegistrationRecord | undefined, record: RegistrationRecord): RegistrationRecord {
-    if (this.isGrowOnly(record.contact.contact)) return record;
-    const contributors = contributorsOf(record);
+    // A grow-only set has the elements already. Only the other fields, such as an address, follow the latest healthy client.
+    const from = this.isGrowOnly(record.contact.contact) ? -1 : 0;
+    const contributors = contributorsOf(record).slice(from);
     // A put has built its part from all clients.
-    const former = before?.contact === record.contact ? contributorsOf(before) : clientsOf(record);
+    const former = (before?.contact === record.contact ? contributorsOf(before) : clientsOf(record)).slice(
+      from,
+    );
     const isSame =
       former.length === contributors.length &&
       former.every((one) => contributors.some(({ contact }) => contact === one.contact));

@@ -98,7 +98,7 @@ describe('a set without leases in the list', () => {
   );
 
   it(
-    'gets what a node outside the cluster adds, and lasts as long as that host',
+    'gets what a node outside the cluster adds, and outlasts all its hosts',
     withParts(async (told) => {
       const { a, b, c, sleep } = told;
       const seen = await watch(c);
@@ -111,7 +111,7 @@ describe('a set without leases in the list', () => {
       expect(await seen()).to.deep.equal(['abx']);
       await node.close();
       await sleep(6_000);
-      expect(await seen()).to.deep.equal(['ended']);
+      expect([await seen(), await listed(c)]).to.deep.equal([[], 'abx']);
     }),
   );
 
@@ -149,28 +149,14 @@ describe('a set without leases in the list', () => {
   );
 
   it(
-    'starts empty when its name is used again',
+    'keeps its elements when its name is used again',
     withParts(async ({ a, b, c, sleep }) => {
       const seen = await watch(c);
       for (const agent of [a, b]) await remove(agent, 'pool');
       await sleep(500);
       await put(a, 'pool', partOf('n'));
       await sleep(5_000);
-      expect(await seen()).to.deep.equal(['ab', 'ended', 'n']);
-    }),
-  );
-
-  it(
-    'drops the old elements for a reader that has missed the deletion',
-    withParts(async ({ a, b, c, sleep }) => {
-      const repair = failFinds(c);
-      for (const agent of [a, b]) await remove(agent, 'pool');
-      await sleep(1_000);
-      await put(a, 'pool', partOf('n'));
-      await sleep(1_000);
-      repair();
-      await sleep(2_000);
-      expect(await listed(c)).to.equal('n');
+      expect(await seen()).to.deep.equal(['ab', 'abn']);
     }),
   );
 

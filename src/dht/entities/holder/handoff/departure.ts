@@ -122,8 +122,8 @@ export class Departure {
   async #rescueSets(): Promise<void> {
     const { alarms, options, reports, liveness } = this.#deps;
     if ([...this.#neighbours.values()].some(({ state }) => state === 'staying')) return;
-    // The routing table may have dropped them a moment ago.
-    for (const node of liveness.recentlySilentNodes()) this.#addNeighbour(node, { wasFullyJoined: true });
+    // The routing table may have dropped them.
+    for (const node of liveness.allSilentNodes()) this.#addNeighbour(node, { wasFullyJoined: true });
     const neighbours = [...this.#neighbours.values()].filter(({ isGone }) => !isGone);
     if (neighbours.length === 0) return;
     const ids: ContactId[] = [];
@@ -146,7 +146,8 @@ export class Departure {
     const receivers = neighbours.slice(0, RESCUE_RECEIVERS);
     await Promise.race([Promise.any(receivers.map(deliverTo)).catch(() => {}), alarms.sleep(RESCUE_MS)]);
     if (isDelivered || receivers.every(({ isGone }) => isGone)) return;
-    const detail = `the latest elements of ${quoteId(ids[0] as ContactId)} may be lost: this node closes, and no remaining one responds`;
+    const others = ids.length > 1 ? ` and of ${ids.length - 1} more` : '';
+    const detail = `the latest elements of ${quoteId(ids[0] as ContactId)}${others} may be lost: this node closes, and no remaining one responds`;
     reports.warn(new DisgoverError('UNCONFIRMED', detail));
   }
 

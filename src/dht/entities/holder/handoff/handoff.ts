@@ -255,7 +255,7 @@ export class Handoff {
   leave(restOfClose: Promise<unknown> | undefined, patience: Patience): Promise<unknown> | undefined {
     const { routing, self, liveness } = this.#deps;
     const newcomers = () => this.shareSender.newcomers;
-    const hasNeighbours = routing.size + newcomers().length + liveness.recentlySilentNodes().length > 0;
+    const hasNeighbours = routing.size + newcomers().length + liveness.allSilentNodes().length > 0;
     // A client-only node is not a holder, and a node without neighbours has nobody to hand off to.
     if (self.isClientOnly || !hasNeighbours) return restOfClose;
     if (this.#holdings.size === 0 && restOfClose === undefined) return undefined;
