@@ -24,7 +24,7 @@ class Directory {
     const { id } = await this.#node.register({ data: actor }); // gets a random id
     const actors = [...(this.#actors.get(service) ?? []), id];
     this.#actors.set(service, actors);
-    await this.#node.register({ id: idOf(service), data: { actors } }, { ttlMs: 30_000 });
+    await this.#node.register({ id: idOf(service), data: { actors } });
   }
 
   async find(service: string): Promise<Actor[]> {

@@ -9,6 +9,8 @@ export type ConditionName =
   | 'undiallable'
   | 'outOfDescriptors'
   | 'peerUnresponsive'
+  | 'holdersUnreachable'
+  | 'nameShared'
   | 'versionMismatch'
   | 'keeperMissing'
   | 'keeperConflict'

@@ -20,6 +20,7 @@ import type { Compared } from './gossip/anti-entropy.js';
 import { Exchange } from './gossip/exchange.js';
 import type { AgentRows, RowListener } from './hosting/agent-rows.js';
 import { Displacements } from './hosting/displacements.js';
+import { InstanceChecks } from './hosting/instance-checks.js';
 import { OwnRows } from './hosting/own-rows.js';
 import { checkJoin, type JoinOptions } from './join-options.js';
 import type { ClusterChange } from './list/changes.js';
@@ -61,6 +62,7 @@ export class Cluster {
   readonly #list: ClusterList;
   readonly #ownRows: OwnRows;
   readonly #displacements: Displacements;
+  readonly #checks: InstanceChecks;
   readonly #agent: RowListener | undefined;
   readonly #admissions: Admissions;
   readonly #wantedRoles: WantedRoles;
@@ -171,7 +173,20 @@ export class Cluster {
     const { host, members, antiEntropy } = this.#exchange;
     const { runtime, registrations } = host;
     this.#serviceList.continueAfter(this.#list.start());
+    this.#checks = new InstanceChecks({
+      runtime,
+      onHealth: (id, health) => this.#ownRows.setHealth(id, health),
+    });
+    registrations.onChange(({ id, contact: own }) => own ?? this.#checks.stop(id));
     this.services = new Services({
+      unregister: (instance, options) => node.unregister(instance, options),
+      own: () =>
+        (registrations.changesAfter(0, Number.POSITIVE_INFINITY) ?? []).flatMap(
+          ({ contact: own }) => own?.contact ?? [],
+        ),
+      isOwn: (id) => host.versions.own(id) !== undefined,
+      checks: this.#checks,
+      setHealth: (id, health) => this.#ownRows.setHealth(id, health),
       register: (contact, options) => node.register(contact, options),
       list: this.#serviceList,
       listed: (id) => this.listedParts(id),
@@ -446,6 +461,8 @@ export class Cluster {
     for (const remove of this.#removeListeners) remove();
     this.#list.end();
     this.#displacements.stop();
+    // A later membership would list them without their checks.
+    for (const id of this.#checks.stopAll()) this.#node.unregister(id).catch(() => {});
     this.#wantedRoles.end();
     this.#serviceList.end();
     return this.#admissions.end();

@@ -11,8 +11,16 @@ import { addressesOf } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { DialTarget } from '../net/session/dial-policy.js';
 
-/** Transports whose hosts are IP addresses or DNS names. Other transports have their own host syntax. */
-export const SOCKET_TRANSPORTS: ReadonlySet<string> = new Set(['tcp', 'ws']);
+/** Splits the type or scheme of an address, such as `tcp+lan`, into its protocol and the name of its network. */
+export function partsOfType(type: string): { readonly protocol: string; readonly network?: string } {
+  const at = type.indexOf('+');
+  return at < 0 ? { protocol: type } : { protocol: type.slice(0, at), network: type.slice(at + 1) };
+}
+
+/** Whether the transport's hosts are IP addresses or DNS names. Other transports have their own host syntax. */
+export function isSocketType(type: string): boolean {
+  return /^(?:tcp|ws)(?:\+|$)/.test(type);
+}
 
 const MAX_PORT = 65_535;
 /** URL paths that mean the default path (docs/contributing/protocol.md 2.4). */
@@ -22,7 +30,7 @@ const DEFAULT_PATH_SPELLINGS = ['', '/', '/disgover', '/disgover/'];
 const SUGGESTED_PORTS: Readonly<Record<string, number>> = { ws: 80, wss: 443 };
 
 const SCHEME_AND_REST = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/s;
-const WEB_SCHEME = /^(?:ws|http)s?$/;
+const WEB_SCHEME = /^(?:ws|http)s?(?:\+|$)/;
 const AUTHORITY_AND_PATH = /^([^/?#]*)(.*)$/s;
 const TRAILING_PORT = /:\d*$/;
 const LIST_SEPARATOR = /[,;\s]/;
@@ -39,6 +47,12 @@ export function resolveSeed(seed: Seed, transportNames: readonly string[]): Dial
   if (types.some((type) => transportNames.includes(type))) return checkDialable(target);
   const seedText = typeof seed === 'string' ? seed : types.join(', ');
   throw badSeed(seedText, `this node speaks ${transportNames.join(', ')} only`);
+}
+
+/** Parses a seed for a node that has TCP and WebSocket in the seed's network. @throws as `resolveSeed`. */
+export function resolveSocketSeed(text: string): DialTarget {
+  const { type } = parseAddress(text, 'tcp');
+  return resolveSeed(text, isSocketType(type) ? [type] : ['tcp', 'ws']);
 }
 
 /**
@@ -58,7 +72,7 @@ function checkDialable<Target extends DialTarget>(target: Target): Target {
   let firstError: unknown;
   for (const { type, host, port } of addressesOf(target)) {
     // Other transports have their own host syntax, which we cannot check, so their addresses count as valid.
-    if (!SOCKET_TRANSPORTS.has(type)) return target;
+    if (!isSocketType(type)) return target;
     try {
       checkHost(host);
       checkPort(port);
@@ -97,7 +111,7 @@ function unwrapSingle(addresses: TransportInfo[]): TransportInfo | TransportInfo
 
 /** An invalid host stays as it is, because the whole seed is validated later. */
 function withNormalisedHost(address: TransportInfo): TransportInfo {
-  if (!SOCKET_TRANSPORTS.has(address.type)) return address;
+  if (!isSocketType(address.type)) return address;
   try {
     return { ...address, host: readHost(address.host) };
   } catch {
@@ -130,18 +144,19 @@ export function parseAddress(input: string, defaultTransport: string): Transport
 function parseUrl(url: string, scheme: string, afterScheme: string): TransportInfo {
   if (!scheme.startsWith('ws'))
     throw badUrl(url, 'a seed is the address of a node: tcp://HOST:PORT, or ws or wss for a WebSocket');
+  const { protocol, network } = partsOfType(scheme);
   const [, authority = '', path = ''] = AUTHORITY_AND_PATH.exec(afterScheme) ?? [];
   if (authority.includes('@')) throw badUrl(url, 'credentials not allowed');
   if (path.includes('?')) throw badUrl(url, 'query not allowed');
   if (path.includes('#')) throw badUrl(url, 'fragment not allowed');
   if (authority !== '' && !TRAILING_PORT.test(authority)) {
-    throw badSeed(url, `give the port, ${scheme}://${authority}:${SUGGESTED_PORTS[scheme]}${path}`);
+    throw badSeed(url, `give the port, ${scheme}://${authority}:${SUGGESTED_PORTS[protocol]}${path}`);
   }
-  const address = parseEndpoint(url, 'ws', authority);
+  const address = parseEndpoint(url, network === undefined ? 'ws' : `ws+${network}`, authority);
   return {
     ...address,
     ...(!DEFAULT_PATH_SPELLINGS.includes(path) && { path: checkUrlPath(path) }),
-    ...(scheme === 'wss' && { tls: true }),
+    ...(protocol === 'wss' && { tls: true }),
   };
 }
 
@@ -157,7 +172,7 @@ function parseEndpoint(wholeAddress: string, type: string, endpoint: string): Tr
   const [, bracketedHost, plainHost, port] = HOST_AND_PORT.exec(endpoint) ?? [];
   const host = bracketedHost ?? plainHost;
   if (host === undefined || port === undefined) throw badSeed(wholeAddress, 'expected host:port');
-  return { type, host: SOCKET_TRANSPORTS.has(type) ? readHost(host) : host, port: Number(port) };
+  return { type, host: isSocketType(type) ? readHost(host) : host, port: Number(port) };
 }
 
 function badUrl(text: string, reason: string): DisgoverError {
@@ -170,5 +185,5 @@ function badSeed(text: string, reason: string): DisgoverError {
 
 /** Messages end up in logs, so they leave out a password. */
 function quoteSeed(text: string): string {
-  return quote(text.replace(/^([a-z]+:\/\/)?.*@/is, '$1…@'));
+  return quote(text.replace(/^([a-z][a-z0-9+-]*:\/\/)?.*@/is, '$1…@'));
 }

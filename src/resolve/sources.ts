@@ -26,6 +26,8 @@ export interface Source {
   hasFailing?(name: string): boolean | Promise<boolean>;
   /** Whether the source goes on alone, without knowing whether its peers have ended. */
   mayBeCutOff?(): boolean;
+  /** Returns a test of whether a contact's host is declared dead. */
+  deadHosts?(): (contact: Contact) => boolean;
   /** How long a result is used. */
   readonly maxAgeMs: number;
   /** A fresh lookup asks the hosts. A silent one delays it, and then it may find another, so calls wait. */
@@ -97,11 +99,22 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
       cluster.unhealthy().some(({ contact }) => isInstanceOf(contact, name)),
     mayBeCutOff: () =>
       cluster.node.state === 'isolated' && cluster.members().some(({ state }) => state === 'dead'),
+    deadHosts() {
+      const members = cluster.members();
+      const placesOf = (some: typeof members) => new Set(some.map(placeOf));
+      const dead = placesOf(members.filter(({ state }) => state === 'dead'));
+      // A restarted member may have the address of a dead one.
+      const others = placesOf(members.filter(({ state }) => state === 'alive' || state === 'suspect'));
+      return (contact) => dead.has(placeOf(contact)) && !others.has(placeOf(contact));
+    },
     maxAgeMs: MAX_AGE_MS,
     version: (name, [first]) =>
       first?.contact.service === name ? services.number(name) : cluster.changes.last,
   };
 }
+
+const placeOf = ({ transport }: { readonly transport?: unknown }) =>
+  JSON.stringify(transport, ['type', 'host', 'port', 'path']);
 
 const isInstanceOf = ({ service }: Contact, name: string) =>
   typeof service === 'string' && service.toLowerCase() === name.toLowerCase();

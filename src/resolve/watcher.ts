@@ -1,6 +1,7 @@
 // Wraps the undici handler of a request. It holds back errors that come before the answer.
 
 import type { RequestBody } from './request-body.js';
+import type { Abandonable } from './unanswered.js';
 
 export type Handler = Record<string, ((...values: unknown[]) => unknown) | undefined>;
 
@@ -26,6 +27,9 @@ function watcherClass(start: string, error: string, answers: readonly string[], 
     readonly body: RequestBody;
     isSent = false;
     isAnswered = false;
+    /** Set once nobody waits for this request any more. */
+    abandonedWith: Error | undefined;
+    abort: ((reason: unknown) => void) | undefined;
     /** Undici 8 has this object for each request. Undici 6 has only its function `abort`. */
     controller = { aborted: false };
 
@@ -40,12 +44,21 @@ function watcherClass(start: string, error: string, answers: readonly string[], 
       this.isSent = true;
       if (typeof abort !== 'function') {
         this.controller = abort as Watcher['controller'];
+        this.abort = (reason) => (abort as AbortController).abort(reason);
         return abort;
       }
+      this.abort = abort as Watcher['abort'];
       return (reason: unknown) => {
         this.controller.aborted = true;
         abort(reason);
       };
+    }
+
+    /** Reports the error as the request's failure. A request that is still connecting is aborted before it is sent. */
+    abandon(error: Error): void {
+      this.abandonedWith = error;
+      this.settle({ error, isSent: this.isSent, isAborted: this.controller.aborted });
+      this.abort?.(error);
     }
   }
   for (const name of [start, error, ...answers, ...others]) {
@@ -53,6 +66,7 @@ function watcherClass(start: string, error: string, answers: readonly string[], 
     const isEnd = name === error || ENDS.includes(name);
     (Watcher.prototype as unknown as Handler)[name] = function (this: Watcher, ...values) {
       if (name === start) values[0] = this.onSent(values[0]);
+      if (this.abandonedWith) return name === start ? this.abort?.(this.abandonedWith) : undefined;
       if (!this.isAnswered && name === error)
         return this.settle({ error: values.at(-1), isSent: this.isSent, isAborted: this.controller.aborted });
       if (!this.isAnswered && isAnswer) {
@@ -84,8 +98,9 @@ const OfUndici8 = watcherClass(
 /** Undici 7 has handlers of both generations, and tells them apart in this way. */
 export const isOfUndici8 = (handler: Handler): boolean => handler.onRequestStart !== undefined;
 
-export function watch(handler: Handler, settle: Settle, body: RequestBody): Handler {
-  return new (isOfUndici8(handler) ? OfUndici8 : OfUndici6)(handler, settle, body) as unknown as Handler;
+export function watch(handler: Handler, settle: Settle, body: RequestBody): Handler & Abandonable {
+  return new (isOfUndici8(handler) ? OfUndici8 : OfUndici6)(handler, settle, body) as unknown as Handler &
+    Abandonable;
 }
 
 export function fail(handler: Handler, error: unknown): void {

@@ -60,9 +60,10 @@ describe('a set with leases', () => {
         await sleep(1_000);
         // As a holder, it would still report the parts of killed members.
         await outsider.close();
+        world.network.crash('127.1.0.99', { silent: true });
         await killed.stop();
         await restart(restarted);
-        await sleep(20_000);
+        await sleep(15_000);
         for (const node of [a.node, restarted.node])
           expect((await node.find(idOf('pool'), { fresh: true }))?.data).to.deep.equal({
             hosts: ['kept', 'outsider'],

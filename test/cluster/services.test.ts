@@ -43,7 +43,13 @@ function started() {
     directory.turned(origin);
   };
   return {
-    services: new Services({ register, list, runtime, listed: () => undefined, isUnreachable: () => false }),
+    services: new Services({
+      register,
+      list,
+      runtime,
+      listed: () => undefined,
+      isUnreachable: () => false,
+    } as never),
     list,
     runtime,
     end,

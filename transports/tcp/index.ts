@@ -1,6 +1,7 @@
 // The entry `disgover/transports/tcp`.
 import type { ListeningTransport, Transport } from '../../src/plugin.js';
 import { checkTls } from '../sockets/check-tls.js';
+import { inNetwork } from '../sockets/in-network.js';
 import { checkListenOptions } from '../sockets/listen-options.js';
 import { checkFields } from '../sockets/option-checks.js';
 import type { TlsOptions } from '../sockets/tls-options.js';
@@ -18,9 +19,9 @@ export type { TcpOptions, TlsOptions };
 export function tcp(options?: TcpOptions & { readonly listen?: true }): ListeningTransport;
 export function tcp(options?: TcpOptions): Transport;
 export function tcp(options: TcpOptions = {}): Transport {
-  checkFields('tcp: options', options, ['host', 'port', 'listen', 'advertise', 'tls']);
+  checkFields('tcp: options', options, ['host', 'port', 'listen', 'advertise', 'tls', 'network']);
   const checked = checkListenOptions('tcp', options);
   const tls =
     options.tls === undefined ? undefined : checkTls('tcp', options.tls, { listens: checked.listen });
-  return new TcpTransport({ ...checked, tls });
+  return inNetwork(new TcpTransport({ ...checked, tls }), options.network);
 }

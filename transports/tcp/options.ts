@@ -12,6 +12,11 @@ export interface TcpOptions {
   /** False makes the transport dial only. Default true. */
   readonly listen?: boolean;
   /**
+   * The name of a local network, such as `lan`. The transport's addresses then have the type `tcp+lan`, and only nodes of
+   * that network dial them. A gateway has one transport with the name, and one without.
+   */
+  readonly network?: string;
+  /**
    * The address that peers dial, if it differs from the bound one: behind NAT, a load balancer or in a
    * container. Each field defaults to the bound value. `host` is required with a wildcard, because the node
    * cannot know which of its addresses peers can reach.

@@ -17,7 +17,7 @@ export interface CheckedOptions extends SocketOptions {
   readonly server: HttpServer | HttpsServer | undefined;
 }
 
-const known = ['host', 'port', 'listen', 'path', 'advertise', 'origins', 'server', 'tls'];
+const known = ['host', 'port', 'listen', 'path', 'advertise', 'origins', 'server', 'tls', 'network'];
 /** Excludes the origin `null`, which many pages share. `*` is allowed only by itself. */
 const origin = /^(?:\*|[a-z][a-z0-9+.-]*:\/\/[^\s/?#@*]+)$/;
 

@@ -1,5 +1,6 @@
 // The entry `disgover/transports/ws`.
 import type { Transport } from '../../src/plugin.js';
+import { inNetwork } from '../sockets/in-network.js';
 import { checkOptions } from './check-options.js';
 import type { WsOptions } from './options.js';
 import { WsTransport } from './ws-transport.js';
@@ -12,5 +13,5 @@ export type { WsOptions };
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_HOST`, `ERR_BAD_PORT`, `ERR_BAD_URL`.
  */
 export function ws(options: WsOptions = {}): Transport {
-  return new WsTransport(checkOptions(options));
+  return inNetwork(new WsTransport(checkOptions(options)), options.network);
 }

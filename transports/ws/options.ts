@@ -20,6 +20,11 @@ export interface WsOptions {
   /** False makes the transport dial only. Default true; in a browser always false. */
   readonly listen?: boolean;
   /**
+   * The name of a local network, such as `lan`. The transport's addresses then have the type `ws+lan`, and only nodes of
+   * that network dial them. A gateway has one transport with the name, and one without.
+   */
+  readonly network?: string;
+  /**
    * The URL path: `/` and at most 127 characters of `A-Z a-z 0-9 . _ ~ / -`. A trailing slash is ignored.
    * Default `/disgover`.
    */

@@ -13,7 +13,8 @@ import type { HostAndPort } from './kinds.js';
 import { DEFAULT_LISTEN, isUnreachable, needsRoot, RUNNING_AS_ROOT } from './transports.js';
 
 interface Listener extends HostAndPort {
-  readonly type: 'tcp' | 'ws' | 'http' | 'dns';
+  /** That of a node's address, or `http` or `dns`. */
+  readonly type: string;
 }
 
 /** `isRunning`: whether an agent with this configuration is running and holds the addresses. */

@@ -2,12 +2,13 @@
 
 import { addressText } from '../../base/address/address-text.js';
 import { DisgoverError, quote } from '../../base/errors.js';
-import { parseAddress } from '../../dht/seed.js';
+import { isSocketType, parseAddress } from '../../dht/seed.js';
 
 const LAST_PORT = 65_535;
 
 export interface Endpoint {
-  readonly type: 'tcp' | 'ws';
+  /** `tcp` or `ws`, or one of them in a named network, such as `tcp+lan`. */
+  readonly type: string;
   readonly host: string;
   readonly port: number;
   /** Only for a WebSocket. */
@@ -20,7 +21,7 @@ export interface Endpoint {
 export function parseEndpoint(name: string): (text: string) => Endpoint {
   return (written) => {
     const text = addressText(written);
-    const [, port] = /^[^/]*:([^:/\]]*)(?:\/|$)/.exec(text.replace(/^\w+:\/\//, '')) ?? [];
+    const [, port] = /^[^/]*:([^:/\]]*)(?:\/|$)/.exec(text.replace(/^[\w+-]+:\/\//, '')) ?? [];
     if (port === undefined) {
       const expected = 'expected tcp://HOST:PORT or ws://HOST:PORT';
       throw new DisgoverError('BAD_OPTION', `${name}: ${quote(text)}: ${expected}`);
@@ -33,7 +34,7 @@ export function parseEndpoint(name: string): (text: string) => Endpoint {
       const instead = 'ws://HOST:PORT with --tls-cert and --tls-key';
       throw new DisgoverError('BAD_OPTION', `${name}: ${instead}, got ${quote(text)}`);
     }
-    if (endpoint.type === 'tcp' || endpoint.type === 'ws') return endpoint as unknown as Endpoint;
+    if (isSocketType(endpoint.type)) return endpoint as unknown as Endpoint;
     throw new DisgoverError('BAD_OPTION', `${name}: tcp://HOST:PORT or ws://HOST:PORT, got ${quote(text)}`);
   };
 }

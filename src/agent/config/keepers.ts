@@ -3,7 +3,7 @@
 import { DisgoverError, quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
-import { resolveSeed } from '../../dht/seed.js';
+import { resolveSocketSeed } from '../../dht/seed.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
 
 /** An empty list is the same as none. @throws DisgoverError `ERR_BAD_OPTION`; as `resolveSeed`. */
@@ -16,9 +16,7 @@ export function checkKeepers(addresses: readonly string[] = []): readonly string
     if (address === 'self') throw refuse('"self" is only for the library: give the address of the keeper');
     if (isSourceUrl(address))
       throw refuse('give fixed addresses, because a list that changes by itself is not safe');
-    const key = addressesOf(resolveSeed(address, ['tcp', 'ws']))
-      .map(addressKey)
-      .join();
+    const key = addressesOf(resolveSocketSeed(address)).map(addressKey).join();
     if (seen.has(key)) throw refuse(`${quote(address)} is listed twice`);
     seen.add(key);
   }

@@ -5,7 +5,7 @@ import { DisgoverError, detailOf, typeName } from '../../base/errors.js';
 import { nearest } from '../../base/option-names.js';
 import { backendOfUrl } from '../../control/backends/backend-of-url.js';
 import { resolvePaths } from '../../control/backends/store-url.js';
-import { resolveSeed } from '../../dht/seed.js';
+import { resolveSocketSeed } from '../../dht/seed.js';
 import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../../sources/source-of-url.js';
 import { type Environment, expand } from './expand.js';
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
@@ -239,7 +239,7 @@ class Reader implements ReadSettings {
 const urlReaders: Where['urlReaders'] = {
   /** Creates the source of a URL, but does not query it. */
   seed(text) {
-    if (!isSourceUrl(text)) resolveSeed(text, ['tcp', 'ws']);
+    if (!isSourceUrl(text)) resolveSocketSeed(text);
     return seedOfUrl(text);
   },
   /** Checks the URL and its files. The store is opened when the agent starts. */

@@ -5,11 +5,14 @@ import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { tcp } from '../../../transports/tcp/index.js';
 import { ws } from '../../../transports/ws/index.js';
 import { isLoopback } from '../../base/address/host.js';
-import { parseAddress } from '../../dht/seed.js';
+import { parseAddress, partsOfType } from '../../dht/seed.js';
 import type { Transport } from '../../index.js';
 import type { Endpoint } from './endpoint.js';
 
 export const DEFAULT_LISTEN: readonly Endpoint[] = [{ type: 'tcp', host: '127.0.0.1', port: 0 }];
+
+/** A contact has up to four addresses. */
+const MAX_NETWORKS = 2;
 
 export interface Listening {
   /** At most one address of each type. */
@@ -25,7 +28,7 @@ export type Names = Readonly<Record<'listen' | 'advertise' | 'origins', string>>
 
 /**
  * Always makes TCP and WebSocket, so that a node that listens on one of them can dial nodes that listen on
- * the other.
+ * the other. It makes them for each network in which the node listens.
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_DUPLICATE_FLAG`, `ERR_TLS_KEY_MISMATCH`, `ERR_TLS_EXPIRED`.
  */
 export async function makeTransports(
@@ -37,7 +40,8 @@ export async function makeTransports(
     if (listen.some((endpoint) => endpoint.type === type)) return;
     throw new OptionError(name, 'BAD_OPTION', `${name} needs ${names.listen} ${type}://HOST:PORT`);
   };
-  if (origins !== undefined) checkListens(names.origins, 'ws');
+  if (origins !== undefined)
+    checkListens(names.origins, listen.find(({ type }) => type.startsWith('ws'))?.type ?? 'ws');
   for (const { type } of advertise) checkListens(names.advertise, type);
   // Loaded now, not when the first WebSocket is dialled: the package may be replaced while the node runs.
   await import('../../../transports/ws/dial.js');
@@ -48,7 +52,26 @@ export async function makeTransports(
     const isAdvertised = Object.keys(advertised).length > 0;
     return { ...endpoint, ...(isAdvertised && { advertise: advertised }), ...(tls && { tls }) };
   };
-  return [tcp(at('tcp')), ws({ ...at('ws'), ...(origins && { origins }) })];
+  const networks = networksOf(listen.map(({ type }) => type));
+  if (networks.length > MAX_NETWORKS)
+    throw new OptionError(
+      names.listen,
+      'BAD_OPTION',
+      `${names.listen}: addresses of at most ${MAX_NETWORKS} networks`,
+    );
+  return networks.flatMap((named) => {
+    const suffix = named.network === undefined ? '' : `+${named.network}`;
+    return [
+      tcp({ ...at(`tcp${suffix}`), ...named }),
+      ws({ ...at(`ws${suffix}`), ...named, ...(origins && { origins }) }),
+    ];
+  });
+}
+
+/** For each network of these types of addresses, the option that names it. Without any, that of the unnamed network. */
+export function networksOf(types: readonly string[]): readonly { readonly network?: string }[] {
+  const networks = new Set(types.length === 0 ? [undefined] : types.map((type) => partsOfType(type).network));
+  return Array.from(networks, (network) => (network === undefined ? {} : { network }));
 }
 
 /** @throws DisgoverError `ERR_DUPLICATE_FLAG`. */

@@ -3,6 +3,7 @@
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
+import { isOfAgent } from '../../cluster/directory/row-state.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
 import { hasEnded } from '../../cluster/members/state.js';
@@ -68,7 +69,9 @@ export class Deletes {
     const isListed = ({ contact }: Listing) => listed?.equals(contact) === true;
     const parts = others.filter(({ contact }) => rivals.isPart(contact));
     const singles = others.filter((other) => !parts.includes(other));
-    const program = singles.find((other) => !other.state && isListed(other));
+    const program = singles.find(
+      (other) => !isOfAgent(other.state) && (isListed(other) || other.status === 'failing'),
+    );
     const tested = options.expect && rivals.current(id, record);
     const standbys = record === undefined ? standbysToEnd(singles, listed, tested) : [];
     const ended = standbys.length > 0 ? standbys : singles.filter(isPrimary);

@@ -66,7 +66,7 @@ export function addressText({ via, ...address }: TransportInfo): string {
 function plainText({ type, host, port, path, tls, ...rest }: TransportInfo): string {
   if (typeof host !== 'string')
     return cut(printable(JSON.stringify({ type, port, path, tls, ...rest })), CELL);
-  const scheme = type === 'ws' && tls === true ? 'wss' : type;
+  const scheme = tls === true ? type.replace(/^ws(?=\+|$)/, 'wss') : type;
   const at = endpoint(host, port as number);
   return cut(printable(`${scheme}://${at}${typeof path === 'string' ? path : ''}`), CELL);
 }

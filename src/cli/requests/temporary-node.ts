@@ -2,10 +2,13 @@
 
 import { tcp } from '../../../transports/tcp/index.js';
 import { ws } from '../../../transports/ws/index.js';
+import { networksOf } from '../../agent/config/transports.js';
 import type { FaultCode } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
+import { parseAddress } from '../../dht/seed.js';
 import { Disgover, DisgoverError } from '../../index.js';
+import { isSourceUrl } from '../../sources/source-of-url.js';
 import type { Context } from '../context.js';
 import { optionsOfFlags } from '../input/group-options.js';
 import type { KeeperFlags } from '../input/keepers.js';
@@ -72,8 +75,13 @@ export async function withTemporaryNode<Answer>(
       if (code === 'GUEST') notAdmitted.reject(new DisgoverError('GUEST', READ_ONLY));
     },
   );
+  const addresses = [...seedTexts(seed), ...(flags.keeper ?? [])].filter((text) => !isSourceUrl(text));
+  const transport = networksOf(addresses.map((text) => parseAddress(text, 'tcp').type)).flatMap((named) => [
+    tcp({ ...dialOnly, ...named }),
+    ws({ ...dialOnly, ...named }),
+  ]);
   const node = await Disgover.start(
-    { transport: [tcp(dialOnly), ws(dialOnly)], seeds: seedsOption(seed), logger, ...options },
+    { transport, seeds: seedsOption(seed), logger, ...options },
     { signal: bounded(interruption, timeout, 'no seed has responded') },
   );
   try {

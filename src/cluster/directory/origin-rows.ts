@@ -95,7 +95,7 @@ export class OriginRows {
       upTo,
       rows,
       ...(isWhole && { part: 'last' }),
-      ...(this.hasStates && { hasStates: true }),
+      ...((this.hasStates || rows.some(({ state }) => state)) && { hasStates: true }),
     };
   }
 }

@@ -1,4 +1,5 @@
-// The state that an agent attaches to a registration. Changing it does not create a new contact version.
+// The state that an agent attaches to a registration, and a program to one whose check fails.
+// Changing it does not create a new contact version.
 
 import { limits } from '../../base/limits.js';
 
@@ -26,6 +27,13 @@ export interface RowState {
   readonly isStandby?: boolean | undefined;
   /** The entry itself was put into maintenance, whether or not its whole agent was. Absent in rows that 0.3.0 has stored. */
   readonly isDrained?: boolean | undefined;
+}
+
+/** The stamp of a program's failing row. No tombstone is made for it, because only its program can end it. */
+export const PROGRAM_STAMP = 0;
+
+export function isOfAgent(state: RowState | undefined): boolean {
+  return state !== undefined && state.stamp !== PROGRAM_STAMP;
 }
 
 /** Truncates the reason to one line of the length that messages allow. */

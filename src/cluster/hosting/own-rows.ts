@@ -7,6 +7,7 @@ import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Batch, Row } from '../directory/batch.js';
 import type { Directory } from '../directory/directory.js';
+import { type Health, isOfAgent, PROGRAM_STAMP, type RowState } from '../directory/row-state.js';
 
 export interface OwnRowsDeps {
   /** The id of this node. */
@@ -38,6 +39,8 @@ export class OwnRows {
   readonly #waiting = new Map<ContactId, Entry>();
   /** Registrations of names that belong to another key. They stay out, also while the owner restarts. */
   readonly #refused = new WeakSet<EncodedContact>();
+  // The registrations whose check fails. Bounded by the registrations of the application.
+  readonly #failing = new Map<ContactId, RowState>();
   #isListing = false;
   #isHeld = true;
   /** Whether the rows in the directory are those of this run. A store may have others. */
@@ -116,9 +119,24 @@ export class OwnRows {
   onChange({ id, contact: packed }: Omit<RegistrationChange, 'number'>): void {
     const contact = packed as EncodedContact | undefined;
     const row = this.get(id);
-    if (row?.state !== undefined || (contact !== undefined && row?.contact === contact)) return;
+    if (contact === undefined) this.#failing.delete(id);
+    if (isOfAgent(row?.state) || (contact !== undefined && row?.contact === contact)) return;
     if (contact !== undefined && this.#deps.isAdmitted?.(contact) === false) this.#refused.add(contact);
-    this.set(contact === undefined || this.#refused.has(contact) ? { id } : { id, contact });
+    this.set(contact === undefined || this.#refused.has(contact) ? { id } : this.#withHealth(id, contact));
+  }
+
+  /** The result of a program's check. It also applies to a registration that is about to begin. */
+  setHealth(id: ContactId, health: Health | undefined): void {
+    if (this.#failing.get(id)?.health?.reason === health?.reason) return;
+    if (health === undefined) this.#failing.delete(id);
+    else this.#failing.set(id, { stamp: PROGRAM_STAMP, health });
+    const { contact, state } = this.get(id) ?? {};
+    if (contact !== undefined && !isOfAgent(state)) this.set(this.#withHealth(id, contact));
+  }
+
+  #withHealth(id: ContactId, contact: EncodedContact): Entry {
+    const state = this.#failing.get(id);
+    return state === undefined ? { id, contact } : { id, contact, state };
   }
 
   /** Writes waiting registrations while there is room. */
@@ -175,7 +193,9 @@ export class OwnRows {
 
   #apply(batch: Batch): void {
     const { directory, hasStates, onRows } = this.#deps;
-    directory.apply(hasStates ? { ...batch, hasStates } : batch);
+    directory.apply(
+      hasStates || batch.rows.some(({ state }) => state) ? { ...batch, hasStates: true } : batch,
+    );
     onRows(batch.after);
   }
 }

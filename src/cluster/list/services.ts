@@ -6,15 +6,19 @@ import {
   checkDuration,
   checkSignal,
   type RegisterOptions,
+  type WriteOptions,
 } from '../../base/call-options.js';
 import type { Contact, ContactInput } from '../../base/contracts/contact.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote, shown } from '../../base/errors.js';
-import { contactIdOf, type IdInput, idOf } from '../../base/id/contact-id.js';
+import { type ContactId, contactIdOf, type IdInput, idOf } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
 import { checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { type Abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
+import { type Abortable, abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
 import { firstEvent } from '../../base/runtime/first-event.js';
+import { type Health, unhealthy } from '../directory/row-state.js';
+import type { CheckPlan, InstanceCheck, InstanceChecks } from '../hosting/instance-checks.js';
 import { Reader } from './feed.js';
 import { ANY_SERVICE, type ServiceList } from './service-list.js';
 
@@ -42,6 +46,12 @@ export interface ServiceOptions<Data = unknown> extends RegisterOptions {
   readonly name?: string;
   /** Default: the id of `name`, or else 20 random bytes, so that one process can have many instances. */
   readonly id?: IdInput;
+  /** Hides the instance for as long as this function fails. It runs once before the instance is listed. */
+  readonly check?: InstanceCheck;
+  /** The pause between two runs of `check`. Default 5,000. */
+  readonly checkIntervalMs?: number;
+  /** Default 5,000. */
+  readonly checkTimeoutMs?: number;
 }
 
 export interface ServiceChange<Data = unknown> {
@@ -62,10 +72,16 @@ export interface WaitOptions {
 
 export interface ServicesDeps {
   readonly register: (contact: ContactInput, options: RegisterOptions) => Promise<Contact>;
+  readonly unregister: (instance: ContactInput, options: WriteOptions) => Promise<boolean>;
+  /** This node's registrations. */
+  readonly own: () => readonly Contact[];
+  readonly isOwn: (id: ContactId) => boolean;
+  readonly checks: InstanceChecks;
+  readonly setHealth: (id: ContactId, health: Health | undefined) => void;
   readonly list: ServiceList;
   /** The contact that the cluster lists under the id. */
   readonly listed: (id: IdInput) => Contact | undefined;
-  readonly runtime: Pick<Runtime, 'setTimer'>;
+  readonly runtime: Pick<Runtime, 'setTimer' | 'randomBytes'>;
   /** Whether the application has reported the instance with `node.unreachable` a moment ago. */
   readonly isUnreachable: (instance: Contact) => boolean;
 }
@@ -76,7 +92,20 @@ export interface ChangedOptions {
   readonly signal?: AbortSignal;
 }
 
-const REGISTER = ['data', 'name', 'id', 'ttlMs', 'timeoutMs', 'signal'] satisfies (keyof ServiceOptions)[];
+const REGISTER = [
+  'data',
+  'name',
+  'id',
+  'ttlMs',
+  'timeoutMs',
+  'signal',
+  'check',
+  'checkIntervalMs',
+  'checkTimeoutMs',
+] satisfies (keyof ServiceOptions)[];
+const CHECK_MS = 5_000;
+const ID_BYTES = 20;
+const NOT_CHECKED = unhealthy('critical', 'its first check has not ended');
 const CHANGED = ['name', 'signal'] satisfies (keyof ChangedOptions)[];
 const WAIT = ['min', 'signal', 'timeoutMs'] satisfies (keyof WaitOptions)[];
 
@@ -95,7 +124,7 @@ export class Services {
 
   /**
    * Registers an instance that this process hosts, like `node.register`. It stays until
-   * `node.unregister(instance)`, or until this member closes, leaves or dies. @throws as `node.register`;
+   * `unregister`, or until this member closes, leaves or dies. @throws as `node.register`;
    * DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`, and `ERR_BAD_CONTACT` for a `name` that is in use outside the service.
    */
   async register<Data>(
@@ -105,7 +134,8 @@ export class Services {
     checkName(name);
     checkOptionNames('services.register', options, REGISTER);
     if (this.#deps.list.isEnded) throw hasLeft();
-    const { data, name: ownName, id, ...others } = options;
+    const { data, name: ownName, id, check, checkIntervalMs, checkTimeoutMs, ...others } = options;
+    const plan = checkPlanOf(options);
     if (ownName !== undefined && id === undefined) this.#checkNameIsFree(ownName, name);
     const contact = {
       ...(ownName !== undefined && { id: idOf(ownName), name: ownName }),
@@ -113,7 +143,52 @@ export class Services {
       ...(data !== undefined && { data }),
       service: name as string,
     };
-    return (await this.#deps.register(contact, others)) as ServiceInstance<Data>;
+    const registered = plan
+      ? this.#registerChecked(contact, plan, others)
+      : this.#deps.register(contact, others);
+    return (await registered) as ServiceInstance<Data>;
+  }
+
+  async #registerChecked(
+    contact: ContactInput & { readonly id?: ContactId },
+    plan: CheckPlan,
+    options: RegisterOptions,
+  ): Promise<Contact> {
+    const { checks, runtime, register, isOwn, setHealth } = this.#deps;
+    const id = contact.id ?? contactIdOf(runtime.randomBytes(ID_BYTES));
+    // The write begins at once, so that it keeps its order among the application's calls.
+    if (!isOwn(id)) setHealth(id, NOT_CHECKED);
+    const firstResult = checks.start(id, plan);
+    const limit = { timers: runtime, ms: options.timeoutMs, signal: options.signal };
+    const waited = withTimeout(limit, (scope) => abortable(firstResult, scope)).catch(() => {});
+    try {
+      const instance = await register({ ...contact, id }, options);
+      await waited;
+      return instance;
+    } finally {
+      // An unconfirmed registration stays in effect, and so does its check.
+      if (!isOwn(id)) {
+        checks.stop(id);
+        setHealth(id, undefined);
+      }
+    }
+  }
+
+  /**
+   * Ends an instance that `register` has returned or, given the name of a service, all of its instances that this process
+   * hosts. Resolves to false if it hosts none. @throws as `node.unregister`.
+   */
+  async unregister(instanceOrName: ServiceInstance | string, options: WriteOptions = {}): Promise<boolean> {
+    checkOptionNames('services.unregister', options, ['timeoutMs', 'signal']);
+    const { own, isOwn, unregister } = this.#deps;
+    const isInstance = typeof Object(instanceOrName).service === 'string';
+    if (!isInstance) checkName(instanceOrName);
+    const ids =
+      typeof instanceOrName === 'string'
+        ? own().flatMap(({ id, service }) => (service === instanceOrName ? [id] : []))
+        : [contactIdOf(instanceOrName.id)].filter(isOwn);
+    await Promise.all(ids.map((id) => unregister({ id }, options)));
+    return ids.length > 0;
   }
 
   /**
@@ -216,6 +291,19 @@ export class Services {
       .map(({ name, count }) => `${name} has ${count} of ${min}`)
       .join(', ');
   }
+}
+
+function checkPlanOf({ check, checkIntervalMs, checkTimeoutMs }: ServiceOptions): CheckPlan | undefined {
+  if (check === undefined && (checkIntervalMs ?? checkTimeoutMs) === undefined) return undefined;
+  if (typeof check !== 'function')
+    throw new DisgoverError(
+      'BAD_OPTION',
+      `check must be a function, such as () => fetch(url), got ${shown(check)}`,
+    );
+  const plan = { check, intervalMs: checkIntervalMs ?? CHECK_MS, timeoutMs: checkTimeoutMs ?? CHECK_MS };
+  checkInteger('checkIntervalMs', plan.intervalMs, 10, limits.registrationMs);
+  checkInteger('checkTimeoutMs', plan.timeoutMs, 10, limits.registrationMs);
+  return plan;
 }
 
 const hasLeft = () => new DisgoverError('CLOSED', 'this member has left the cluster');

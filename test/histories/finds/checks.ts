@@ -26,6 +26,8 @@ export interface Asked {
 
 /** A denial in the first seconds of a process counts as silence. */
 const YOUNG_PROCESS_MS = 10_000;
+/** A host that only fails to respond is given up this long after a find has first asked it. */
+const GIVING_UP_MS = 45_000;
 /** In a calm network, a watch is at most this far behind. */
 const WATCH_MS = 3_000;
 const ways: Asked[] = [
@@ -59,6 +61,15 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
           one.address === host.address &&
           timeline.haveReached(finder, one, from - (one === host ? 0 : YOUNG_PROCESS_MS)),
       ),
+    isGivenUp: ({ host, values }) => {
+      if (!isCalm || !host.hasEnded) return false;
+      const wasAsked = ({ values: found, at }: (typeof scene.sightings)[number]) =>
+        timeline.wasCalm(at, from) &&
+        at < from - GIVING_UP_MS &&
+        values.every((value) => found.includes(value));
+      const refuses = !host.isClientOnly && scene.network.closedPorts === 'refused';
+      return refuses || scene.sightings.some(wasAsked);
+    },
     // Holders share a transport with the host. Only a rival host can name a contact that it cannot dial.
     isTrusted: ({ host }) =>
       !timeline.canDial(finder, host) &&

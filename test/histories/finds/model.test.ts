@@ -27,6 +27,7 @@ function allowed(rule: Rule, entries: Entry[], view: Partial<View> = {}) {
     isAlive: false,
     isCalm: true,
     reaches: (host) => entries.some((one) => one.host === host && one.endedAt === Infinity),
+    isGivenUp: () => false,
     isDenied: () => false,
     isTrusted: () => false,
     isHandedOver: () => true,

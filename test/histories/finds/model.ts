@@ -39,6 +39,8 @@ export interface View<Host = unknown> {
   reaches(host: Host): boolean;
   /** The host of the ended entry, or its next process, has been there to deny it for 30 s. */
   isDenied(entry: Entry<Host>): boolean;
+  /** The host of the ended entry refuses connections, or finds have asked it in vain for 45 s. */
+  isGivenUp(entry: Entry<Host>): boolean;
   /** A node that cannot dial the entry's host may have passed the entry on. */
   isTrusted(entry: Entry<Host>): boolean;
   /** The holders of the entry's time have had the time to hand over what they held. */
@@ -85,7 +87,9 @@ export function expected<Host>(rule: Rule, entries: readonly Entry<Host>[], view
 
   const unexpired = entries.filter((entry) => entry.endedAt + entry.ttlMs + MAX_AGE_MS >= horizon);
   const confirmed = unexpired.filter((entry) => entry.endedAt >= horizon || view.isTrusted(entry));
-  const silent = unexpired.filter((entry) => !view.isAlive && !view.isDenied(entry));
+  const silent = unexpired.filter(
+    (entry) => !view.isAlive && !view.isDenied(entry) && !view.isGivenUp(entry),
+  );
 
   let registeredUntil = horizon;
   for (const { sureAt, endingAt } of reached.toSorted((a, b) => a.sureAt - b.sureAt))

@@ -1,21 +1,30 @@
 // @slow
 
 import { expect } from 'chai';
-import type { Contact } from '../../../src/index.js';
+import type { Contact, Disgover } from '../../../src/index.js';
 import { PausableProcess } from '../../../src/testing/process.js';
 import { closestFirst, farthest, foundByAll, id, K, withFewHolders } from '../../support/few-holders.js';
+import { idOf } from '../../support/ids.js';
+import { SimulatedGroup } from '../../support/simulated-group.js';
 
 describe('an entity whose host is killed', () => {
-  it('is found until its lifetime ends, but not with alive', () =>
+  it('is not found once the maximum age has passed', () =>
     withFewHolders({}, async (nodes) => {
       const [host] = farthest(nodes);
-      await host.register({ id, data: 1 }, { ttlMs: 120_000 });
+      await host.register({ id, data: 1 });
       nodes.kill(host);
       await nodes.runtime.sleep(31_000);
-      expect(await foundByAll(nodes)).to.deep.equal(['1']);
-      expect(await foundByAll(nodes, { alive: true })).to.deep.equal([undefined]);
-      await nodes.runtime.sleep(90_000);
       expect(await foundByAll(nodes)).to.deep.equal([undefined]);
+    }));
+
+  it('gives its successor the next version', () =>
+    withFewHolders({}, async (nodes) => {
+      const [host, successor] = farthest(nodes);
+      await host.register({ id, data: 1, vectorClock: 5 });
+      nodes.kill(host);
+      await nodes.runtime.sleep(31_000);
+      await foundByAll(nodes);
+      expect((await successor.register({ id, data: 2 })).vectorClock).to.equal(6);
     }));
 
   it('has the contact of the next process, although that has registered an earlier version while alone', () =>
@@ -29,6 +38,102 @@ describe('an entity whose host is killed', () => {
       next.add(nodes.all[0]?.contact as Contact);
       await nodes.runtime.sleep(31_000);
       expect(await foundByAll(nodes)).to.deep.equal(['1']);
+    }));
+});
+
+describe('an entity whose host is silent', () => {
+  it('is found for 30 s after the first question, but not with alive, and then is given up until the host returns', () =>
+    withFewHolders({}, async (nodes) => {
+      const [host, reader] = farthest(nodes);
+      const dataOf = async (options = {}) => (await reader.find(id, options))?.data;
+      await host.register({ id, data: 1 });
+      await nodes.runtime.sleep(60_000);
+      const heal = nodes.cutOff(host);
+      expect([await dataOf(), await dataOf({ alive: true })]).to.deep.equal([1, undefined]);
+      await nodes.runtime.sleep(20_000);
+      expect(await dataOf()).to.equal(1);
+      await nodes.runtime.sleep(20_000);
+      expect(await dataOf()).to.equal(undefined);
+      heal();
+      await nodes.runtime.sleep(10_000);
+      expect(await dataOf()).to.equal(1);
+    }));
+
+  for (const firstMs of [5_000, 60_000])
+    it(`is found during a short outage long after one of ${firstMs} ms`, () =>
+      withFewHolders({}, async (nodes) => {
+        const [host, reader] = farthest(nodes);
+        await host.register({ id, data: 1 });
+        for (const outageMs of [firstMs, 5_000]) {
+          await nodes.runtime.sleep(120_000);
+          const heal = nodes.cutOff(host, { way: 'in' });
+          expect((await reader.find(id, { fresh: true }))?.data).to.equal(1);
+          await nodes.runtime.sleep(outageMs);
+          heal();
+        }
+      }));
+});
+
+describe('an entity whose host closes without withdrawing it', () => {
+  it('is found during a restart of almost 30 s, however old its last announce was', () =>
+    withFewHolders({}, async (nodes) => {
+      const [host] = farthest(nodes);
+      await host.register({ id, data: 1 });
+      await nodes.runtime.sleep(120_000);
+      await nodes.take(host).close({ withdraw: false });
+      await nodes.runtime.sleep(25_000);
+      expect(await foundByAll(nodes)).to.deep.equal(['1']);
+      await nodes.runtime.sleep(6_000);
+      expect(await foundByAll(nodes)).to.deep.equal([undefined]);
+    }));
+});
+
+describe('in a group of two', () => {
+  const withPair = (scenario: (group: SimulatedGroup, one: Disgover, other: Disgover) => Promise<void>) =>
+    new SimulatedGroup().run(async (group) =>
+      scenario(group, await group.start('one'), await group.start('other', ['one'])),
+    );
+
+  it('a watch yields undefined when the host closes', () =>
+    withPair(async (_, one, other) => {
+      await other.register({ id, data: 1 });
+      const watch = one.watch(id);
+      expect((await watch.next()).value?.data).to.equal(1);
+      await other.close();
+      expect(await watch.next()).to.deep.equal({ value: undefined, done: false });
+    }));
+
+  it('a host finds its own contact without waiting long for its silent peer', () =>
+    withPair(async (group, one, other) => {
+      await other.register({ id, data: 1 });
+      await group.runtime.sleep(60_000);
+      group.kill(one, { silent: true });
+      for (let i = 0; i < 10; i++) {
+        expect(await group.msOf(other.find(id))).to.be.below(3_000);
+        await group.runtime.sleep(31_000);
+      }
+    }));
+});
+
+describe('a client whose seeds have all restarted with new keys while it was cut off', () => {
+  it('finds a name at its first try', () =>
+    new SimulatedGroup().run(async (group) => {
+      const seeds = ['node-0', 'node-1', 'node-2', 'node-3'];
+      await group.startMany(seeds.length);
+      const client = await group.start('client', seeds, { listen: false });
+      await group.runtime.sleep(80_000);
+      await client.find(id);
+      const heal = group.cutOff(client);
+      for (const seed of seeds) {
+        await group.take(seed).close();
+        const others = seeds.filter((other) => other !== seed);
+        await group.start(seed, others, { id: idOf(`new ${seed}`) });
+        await group.runtime.sleep(1_000);
+      }
+      heal();
+      await group.get('node-0').register({ id, data: 1 });
+      await group.runtime.sleep(100_000);
+      expect((await client.find(id))?.data).to.equal(1);
     }));
 });
 

@@ -87,7 +87,9 @@ describe('a node whose process was suspended', () => {
         await nodes.runtime.sleep(1.5 * MINUTE_MS);
         nodes.kill('node-0');
         await nodes.runtime.sleep(13 * MINUTE_MS);
-        expect((await nodes.get('node-1').find(ENTITY)) !== undefined).to.equal(isFound);
+        expect((await nodes.get('node-1').find(ENTITY, { maxAgeMs: Infinity })) !== undefined).to.equal(
+          isFound,
+        );
       });
     });
   }

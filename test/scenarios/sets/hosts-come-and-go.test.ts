@@ -15,11 +15,13 @@ describe('a set with leases and a silent host', () => {
     return first;
   };
 
-  it('lacks its part only in finds with `alive`', () =>
+  it('lacks its part at once in finds with `alive`, and in others when the host is given up', () =>
     withFewHolders(leased, async (nodes) => {
-      nodes.kill(await fill(nodes));
+      nodes.kill(await fill(nodes), { silent: true });
       expect(await foundByAll(nodes, { alive: true })).to.deep.equal(['{"of":["b"]}']);
-      expect(await foundByAll(nodes)).to.deep.equal(['{"of":["a","b"]}']);
+      expect((await farthest(nodes)[0].find(id))?.data).to.deep.equal({ of: ['a', 'b'] });
+      await nodes.runtime.sleep(45_000);
+      expect(await foundByAll(nodes)).to.deep.equal(['{"of":["b"]}']);
     }));
 
   it('lacks its part if most holders got the withdrawal', () =>

@@ -6,6 +6,7 @@
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { CopyFacts, Exact, Silence } from '../../../base/wire/messages.js';
+import { isAllSilent } from '../../../base/wire/messages.js';
 import { asMerge, type Copy, type Silent } from '../contacts/copy.js';
 
 const SILENCE_ON_WIRE: Record<Silent, Silence> = { host: 'all', parts: 'some', winner: 'some' };
@@ -14,9 +15,9 @@ const UNCONFIRMED_TTL = 0;
 
 /** Converts a stored copy to its form in a FIND-NODE response, in which times are relative to `now`. */
 export function copyToWire(copy: Copy, now: number): Exact {
-  const { contact, expiresAt, status, stamp, host, leaseMs, silent } = copy;
+  const { contact, expiresAt, status, stamp, host, leaseMs, silent, isGivenUp } = copy;
   const isMerge = copy.isMerge || contact.isLarge;
-  const silence = silent === undefined ? 'none' : SILENCE_ON_WIRE[silent];
+  const silence = silent === undefined ? 'none' : isGivenUp ? 'givenUp' : SILENCE_ON_WIRE[silent];
   const facts = { stamp, host, leaseMs, ageMs: ageToSend(copy, now), isMerge, silence };
   const remainingMs = Math.min(Math.max(0, expiresAt - now), limits.registrationMs);
   const needsConfirmation = status === 'unconfirmed' && !isMerge;
@@ -45,6 +46,7 @@ export function copyFromWire(
     host: facts.host,
     leaseMs: facts.leaseMs,
     silent: whichHostWasSilent(facts),
+    ...(facts.silence === 'givenUp' && { isGivenUp: true }),
   };
   return facts.isMerge || contact.isLarge ? asMerge(copy) : copy;
 }
@@ -56,7 +58,7 @@ export function copyFromWire(
  * - `winner`: the host of another contact, which the arbiter would have preferred.
  */
 function whichHostWasSilent({ silence, isMerge }: CopyFacts): Silent | undefined {
-  if (silence === 'all') return 'host';
+  if (isAllSilent({ silence })) return 'host';
   if (silence === 'some') return isMerge ? 'parts' : 'winner';
   return undefined;
 }

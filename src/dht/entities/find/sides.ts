@@ -22,7 +22,9 @@ export class Sides implements BridgeNeed {
   readonly #mayAskBridges: boolean;
   readonly #tally: Pick<FindTally, 'isOutranked'>;
   #hasUnsearchedNodes = false;
-  #mayCacheMiss = true;
+  #mayCacheMiss: boolean;
+  /** For each transport of the bridges that were asked, whether one of them has searched it. */
+  readonly #isSearched = new Map<string, boolean>();
 
   constructor(
     network: { readonly isDivided: boolean },
@@ -31,6 +33,7 @@ export class Sides implements BridgeNeed {
   ) {
     this.mayEndLookupEarly = !network.isDivided;
     this.#mayAskBridges = read.onBehalf;
+    this.#mayCacheMiss = read.onBehalf;
     this.#tally = tally;
   }
 
@@ -58,20 +61,20 @@ export class Sides implements BridgeNeed {
     return this.mayEndLookupEarly && !this.needsBridge;
   }
 
-  /**
-   * Records that a bridge knows nodes that this node cannot dial. If this read may not ask a bridge, those nodes
-   * will stay unsearched, so a "not found" must not be cached.
-   */
+  /** Records that a bridge knows nodes that this node cannot dial. */
   recordOtherSide(): void {
-    if (this.#mayAskBridges) this.#hasUnsearchedNodes = true;
-    else this.#mayCacheMiss = false;
+    this.#hasUnsearchedNodes = this.#mayAskBridges;
   }
 
   /** Notes whether a response reveals nodes on another transport, or completes the search of them. */
   recordStep(step: QueryStep): void {
     if (step.isOnBehalf) {
-      if (step.type === 'answered') this.#hasUnsearchedNodes = false;
-      else this.#mayCacheMiss = false;
+      const hasSearched = step.type === 'answered';
+      const hadOtherSide = this.#hasUnsearchedNodes || [...this.#isSearched.values()].includes(true);
+      for (const { type } of step.peer.contact.addresses)
+        this.#isSearched.set(type, hasSearched || this.#isSearched.get(type) === true);
+      this.#hasUnsearchedNodes = hadOtherSide && [...this.#isSearched.values()].includes(false);
+      if (!hasSearched) this.#mayCacheMiss = false;
       return;
     }
     const knowsNodesWeCannotDial = step.type === 'answered' && step.nodes.knowsOutOfReach;

@@ -24,9 +24,11 @@ export interface AnnouncerDeps {
     Publisher,
     'isShareable' | 'announce' | 'announceMany' | 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'
   >;
-  readonly registrations: Pick<LocalRegistrations, 'has' | 'get' | 'lifetimeMs'>;
+  readonly registrations: Pick<LocalRegistrations, 'has' | 'get' | 'lifetimeMs' | 'size'>;
   /** Called after each send of an id, once its next one is scheduled. */
   readonly onSent?: (id: ContactId) => void;
+  /** Called while announces have reached too few holders for minutes. */
+  readonly onHoldersUnreachable?: (lasts: () => boolean) => void;
 }
 
 /** The progress of a closing node that withdraws all its registrations. */
@@ -51,6 +53,9 @@ const MAX_REPUBLISH_DELAY_MS = 10_000;
 /** The minimum time between two throttled republishes of one id. */
 const THROTTLE_MS = 10_000;
 
+/** Dead nodes are no longer listed by then. */
+const UNREACHABLE_HOLDERS_MS = 120_000;
+
 export class Announcer {
   readonly #deps: AnnouncerDeps;
   readonly #queue: AnnounceQueue;
@@ -64,6 +69,8 @@ export class Announcer {
   #republishAllAlarm: Alarm | undefined;
   #shutdown: Shutdown | undefined;
   #isClosing = false;
+  /** Since when every announce has reached some holders, but too few. */
+  #fewAcksSince: number | undefined;
 
   constructor(deps: AnnouncerDeps) {
     this.#deps = deps;
@@ -264,7 +271,15 @@ export class Announcer {
     if (this.#shouldSendWithdrawal(id)) this.#onWithdrawalSent(id, ackLevel);
     else if (registrations.has(id)) this.#schedule.set(id, ackLevel, registrations.lifetimeMs(id));
     else this.#schedule.delete(id);
+    if (registrations.has(id)) this.#recordReach(ackLevel);
     this.#deps.onSent?.(id);
+  }
+
+  #recordReach(ackLevel: AckLevel): void {
+    const { runtime, registrations, onHoldersUnreachable } = this.#deps;
+    this.#fewAcksSince = ackLevel === 'few' ? (this.#fewAcksSince ?? runtime.now()) : undefined;
+    if (runtime.now() - (this.#fewAcksSince ?? Infinity) >= UNREACHABLE_HOLDERS_MS)
+      onHoldersUnreachable?.(() => this.#fewAcksSince !== undefined && registrations.size > 0);
   }
 
   /**

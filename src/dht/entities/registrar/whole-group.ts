@@ -5,6 +5,11 @@
 
 import type { RegistrarDeps } from './deps.js';
 
+export type WholeGroupDeps = Pick<
+  RegistrarDeps,
+  'routing' | 'majority' | 'bootstrap' | 'liveness' | 'options' | 'self'
+>;
+
 export function isWholeGroup({
   routing,
   majority,
@@ -12,7 +17,7 @@ export function isWholeGroup({
   liveness,
   options,
   self,
-}: RegistrarDeps): boolean {
+}: WholeGroupDeps): boolean {
   if (!routing.knowsNobody) return false;
   if (majority.isAlone) return true;
   if (!bootstrap.wasJoined) return !bootstrap.hasOtherSeeds && (options.expected ?? 1) === 1;

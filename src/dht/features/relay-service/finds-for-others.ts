@@ -7,6 +7,15 @@ import { type Abortable, AbortScope } from '../../../base/runtime/abort.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import type { Freshness } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
+import { partsOfType } from '../../seed.js';
+
+/** Without `mayDelegate`, it must not ask another node to search on its behalf, or two nodes could pass a search back and forth. */
+type Find<Found> = (
+  id: ContactId,
+  options: Freshness,
+  signal: Abortable,
+  mayDelegate: boolean,
+) => Promise<Found | undefined>;
 
 interface RunningFinds {
   count: number;
@@ -18,14 +27,13 @@ const REQUESTER_LEFT = new DisgoverError('LINK_LOST', 'the asker has left');
 const RATE_LIMITED = new Refusal('RATE_LIMITED', 'FIND-NODEs on behalf of others');
 
 export class FindsForOthers<Found> {
-  readonly #find: (id: ContactId, options: Freshness, signal: Abortable) => Promise<Found | undefined>;
+  readonly #find: Find<Found>;
   // The running finds of each requester. At most limits.findsForOthers in total, and
   // limits.findsForOthersPerSession for one requester.
   readonly #findsByRequester = new LazyMap<Session, RunningFinds>();
   #totalCount = 0;
 
-  /** `find` must not ask another node to search on its behalf, or two nodes could pass a search back and forth. */
-  constructor(find: (id: ContactId, options: Freshness, signal: Abortable) => Promise<Found | undefined>) {
+  constructor(find: Find<Found>) {
     this.#find = find;
   }
 
@@ -59,7 +67,9 @@ export class FindsForOthers<Found> {
     finds: RunningFinds,
   ): Promise<Found | undefined | Refusal> {
     try {
-      return await this.#find(id, options, finds.abortScope);
+      // A node of a local network cannot ask the gateways of other sites itself.
+      const isLocal = partsOfType(requester.linkType).network !== undefined;
+      return await this.#find(id, options, finds.abortScope, isLocal);
     } catch (error) {
       if (!(error instanceof DisgoverError)) throw error;
       // If this node knows no other node, there is nowhere else to search, so the result is "not found". Any

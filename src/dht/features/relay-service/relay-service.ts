@@ -50,7 +50,7 @@ export class RelayService implements RelayHooks {
     this.#runtime = runtime;
     const replicasOf = (id: ContactId) => deps.contacts.held.copiesOf(id).filter(isHostCopy);
     this.hosts = new RelayedHosts(self.contact.id, () => runtime.now(), deps.options.maxSessions, replicasOf);
-    this.finds = new FindsForOthers((id, options, signal) => findForOtherNode(id, options, signal, deps));
+    this.finds = new FindsForOthers((...find) => findForOtherNode(deps, ...find));
     this.#forwarder = new Forwarder({
       now: () => runtime.now(),
       alarms,
@@ -175,15 +175,16 @@ export class RelayService implements RelayHooks {
 
 /** Runs a find that another node has requested, and converts the result to its form in a response. */
 async function findForOtherNode(
+  deps: RelayServiceDeps,
   id: ContactId,
   { maxAgeMs, alive }: Freshness,
   signal: Abortable,
-  deps: RelayServiceDeps,
+  onBehalf: boolean,
 ): Promise<Exact | undefined> {
   const startedAt = deps.options.runtime.now();
   // Bypass our cache if the requester's `maxAgeMs` would accept older entries than a default find does.
   const fresh = maxAgeMs > limits.cacheMs;
-  const findOptions = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
+  const findOptions = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf };
   const value = await deps.finder.findCopy(id, findOptions);
   return value === undefined ? undefined : copyToWire(value, startedAt);
 }

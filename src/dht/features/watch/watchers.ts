@@ -12,6 +12,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { takeIdsThatFit } from '../../../base/wire/frames.js';
 import { SUBSCRIPTION_DECLINED } from '../../../base/wire/layout.js';
 import type { Exact, Poll, WatchNotices } from '../../../base/wire/messages.js';
+import { isAllSilent } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
 import type { Confirmer } from '../../entities/confirm/confirmer.js';
 import type { HostChecks } from '../../entities/confirm/host-checks.js';
@@ -83,7 +84,7 @@ export class Watchers {
     const watcher = this.#addOrRenewWatcher(node);
     const watchedId = this.#subscribe(watcher, id);
     void Promise.resolve(answer).then((response) => {
-      const isHostSilent = response?.facts.silence === 'all';
+      const isHostSilent = isAllSilent(response?.facts);
       this.#notifyIfValueChanged(id, watchedId, isHostSilent ? NO_CONTACT : fingerprintOf(response?.contact));
     });
     void this.#monitorWhileWatched();

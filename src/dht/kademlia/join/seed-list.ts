@@ -16,7 +16,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { addressesOf, addressKey, idOfTarget } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../../net/session/dial-policy.js';
-import { SOCKET_TRANSPORTS } from '../../seed.js';
+import { isSocketType } from '../../seed.js';
 
 /** Where seeds come from: a plugin such as DNS or a file (a source), or the node's `seeds` option. */
 export interface SeedOrigin {
@@ -329,7 +329,7 @@ export function fallbackOf({ rankByOrigin }: KnownSeed): Fallback | undefined {
 /** The key of an address, with the host in lower case, since host names are case-insensitive. */
 function caseInsensitiveKey(address: TransportInfo): string {
   const { type, host } = address;
-  const hasInternetHost = SOCKET_TRANSPORTS.has(type) && typeof host === 'string';
+  const hasInternetHost = isSocketType(type) && typeof host === 'string';
   return addressKey(hasInternetHost ? { ...address, host: host.toLowerCase() } : address);
 }
 

@@ -2,8 +2,8 @@
 // dial, which may exclude all holders. So after the lookup, a few bridges are asked in turn to search for us.
 // If all nodes use the same transport, there are no bridges, and this file sends nothing.
 //
-// Invariant: a find is delegated at most one hop, and only after the lookup has ended. A bridge's own search
-// never asks another bridge (`relay-service/relay-service.ts`).
+// Invariant: a find is delegated only after the lookup has ended. A bridge's own search asks another bridge only for a node
+// of a local network, whose gateway is its only way out (`relay-service/finds-for-others.ts`).
 
 import { asDisgoverError } from '../../../base/errors.js';
 import { ClosestList } from '../../../base/id/closest-list.js';
@@ -62,8 +62,8 @@ export class OnBehalf {
   readonly #reportingBridges: ClosestList<LookupPeer>;
   /** The nodes that each reply listed. At most one entry per request. */
   readonly #listedNodes: (readonly EncodedContact[])[] = [];
-  /** Whether any bridge has responded during the lookup. */
-  #hasReachedBridge = false;
+  /** The bridges that have responded during the lookup. */
+  readonly #reachedBridges: EncodedContact[] = [];
 
   constructor(deps: OnBehalfDeps, driver: Driver, find: DelegatedFind) {
     this.#deps = deps;
@@ -78,7 +78,7 @@ export class OnBehalf {
     const knowsNodesWeCannotDial = step.nodes.knowsOutOfReach;
     if (knowsNodesWeCannotDial) this.#reportingBridges.add(step.peer);
     this.#listedNodes.push(step.nodes.contacts);
-    if (!this.#hasReachedBridge) this.#hasReachedBridge = this.#isBridge(step.peer.contact);
+    if (this.#isBridge(step.peer.contact)) this.#reachedBridges.push(step.peer.contact);
   }
 
   /**
@@ -112,11 +112,23 @@ export class OnBehalf {
   }
 
   /**
-   * Whether the transports that we lack seem to have no further nodes: a node that uses one has responded, and no
+   * Whether the transports that we lack seem to have no further nodes: a node that uses each has responded, and no
    * response has reported a node that we cannot dial.
    */
   #areOtherTransportsEmpty(): boolean {
-    return this.#hasReachedBridge && this.#reportingBridges.items.length === 0;
+    if (this.#reachedBridges.length === 0 || this.#reportingBridges.items.length > 0) return false;
+    return this.#bridgesBeyond(this.#reachedBridges).length === 0;
+  }
+
+  /** One known bridge for each transport that neither we nor these nodes have, such as the gateway of another site. */
+  #bridgesBeyond(nodes: readonly EncodedContact[]): readonly EncodedContact[] {
+    const typesOf = (node: EncodedContact) => node.addresses.map(({ type }) => type);
+    const reach = new Set([...this.#deps.self.transportNames, ...nodes.flatMap(typesOf)]);
+    return this.#deps.bridges.contacts.filter((bridge) => {
+      const leadsFurther = isBridging(reach, bridge);
+      for (const type of typesOf(bridge)) reach.add(type);
+      return leadsFurther;
+    });
   }
 
   /** Whether the node has a transport that we lack, so that it can search there for us. */
@@ -124,8 +136,14 @@ export class OnBehalf {
     return isBridging(this.#deps.self.transportNames, node);
   }
 
-  /** The nodes to ask to search for us: those that reported nodes that we cannot dial, or else other bridges. */
   #bridgesToAsk(): readonly LookupPeer[] {
+    const first = this.#firstBridges();
+    const further = this.#bridgesBeyond(first.map(({ contact }) => contact));
+    return [...first, ...further.map((contact) => new LookupPeer(contact))];
+  }
+
+  /** The nodes that have reported nodes that we cannot dial, or else other bridges. */
+  #firstBridges(): readonly LookupPeer[] {
     if (this.#reportingBridges.items.length > 0) return this.#reportingBridges.items;
     const bridgesById = new Map(this.#fallbackBridges().map((contact) => [contact.id, contact]));
     return [...bridgesById.values()].slice(0, limits.onBehalfAsked).map((contact) => new LookupPeer(contact));

@@ -42,7 +42,10 @@ describe('Notices', () => {
   it('gives up a host that stays silent', async () => {
     const { world, notices } = told();
     await world.runtime.advance(10 * MINUTE);
-    expect([world.pings.length, notices.size]).to.deep.equal([26, 0]);
+    const pings = world.pings.length;
+    await world.runtime.advance(10 * MINUTE);
+    // What remains is the check of a host that is given up, once a minute.
+    expect([world.pings.length - pings, notices.size]).to.deep.equal([9, 0]);
   });
 
   it('runs a bounded number at once', () => {

@@ -5,7 +5,8 @@ import type { QueryStep } from '../../../../src/dht/kademlia/lookup/run-lookup.j
 const response = { type: 'answered', nodes: {} } as QueryStep;
 const failure = { type: 'failed' } as QueryStep;
 const report = { type: 'answered', nodes: { knowsOutOfReach: true } } as QueryStep;
-const ofBridge = (step: QueryStep): QueryStep => ({ ...step, isOnBehalf: true });
+const BRIDGE = { contact: { addresses: [{ type: 'ws' }] } } as never;
+const ofBridge = (step: QueryStep): QueryStep => ({ ...step, peer: BRIDGE, isOnBehalf: true });
 
 const oneSide = {
   mayEndLookupEarly: true,

@@ -46,6 +46,7 @@ class Announcing {
       get: () => undefined,
       has: (id) => !this.unregistered.has(id),
       lifetimeMs: () => this.lifetimeMs,
+      size: 1,
     },
     publisher: {
       announce: async (id) => {

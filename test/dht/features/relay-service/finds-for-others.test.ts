@@ -8,7 +8,7 @@ import type { Session } from '../../../../src/net/session/session.js';
 import { idOf } from '../../../support/ids.js';
 
 const id = idOf('thing');
-const asker = () => ({}) as Session;
+const asker = () => ({ linkType: 'tcp' }) as Session;
 
 /** Finds that last until a test ends them. */
 class PendingFinds {

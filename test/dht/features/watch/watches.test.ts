@@ -47,6 +47,7 @@ class Watcher extends AskedHosts {
       alarms: this.alarms,
       contacts: this.contacts,
       finder: { find },
+      routing: { knowsNobody: false },
       client: { poll },
       outOfReach: { isDivided, hasNodes: async () => false },
       reports: { fault: (error: unknown) => this.faults.push(error) },

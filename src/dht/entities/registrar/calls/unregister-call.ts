@@ -122,7 +122,7 @@ export class UnregisterCall extends WriteCall<boolean> {
     if (nameId !== undefined && isOurs(nameId)) throw bareNameError(id);
     const service = [nameOf(id), id].find((name) => name && instancesOf(name).some((one) => isOurs(one.id)));
     if (service === undefined) return;
-    const detail = `${quote(service)} is a service of this node, and no entity: pass the instance that services.register has returned`;
+    const detail = `${quote(service)} is a service of this node, and no entity: pass its name to services.unregister`;
     throw new DisgoverError('BAD_ID', detail);
   }
 

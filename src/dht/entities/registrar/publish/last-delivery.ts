@@ -1,9 +1,9 @@
-// A closing host's last attempt to deliver its additions to sets.
+// A closing host's last attempt to deliver what outlasts it: additions to sets, and the contacts that it does not withdraw.
 //
-// Problem: one receipt is enough for a write, because its host goes on sending it to the other holders. An addition must
-// outlast its host. The holders do pass it on among themselves, but that takes seconds, in which finds may miss it.
+// Problem: one receipt is enough for a write, because its host goes on sending it to the other holders. A host that closes
+// no longer does, so finds could miss the write.
 //
-// Invariant: an addition that most holders have missed is either delivered to half of them, or reported.
+// Invariant: such a write that most holders have missed is either delivered to half of them, or reported.
 
 import type { Patience } from '../../../../base/runtime/patience.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';

@@ -1,0 +1,48 @@
+// Ends the wait for requests whose endpoint's host is declared dead. A frozen machine neither answers nor closes its connections.
+
+import type { Runtime, Timer } from '../base/contracts/runtime.js';
+import { type Endpoint, targetOf } from './endpoint.js';
+import type { Source } from './sources.js';
+
+export interface Abandonable {
+  abandon(error: Error): void;
+}
+
+const CHECK_MS = 500;
+
+export class Unanswered {
+  readonly #source: Pick<Source, 'deadHosts'>;
+  readonly #runtime: Runtime;
+  // Bounded by the application's requests.
+  readonly #requests = new Map<Abandonable, Endpoint>();
+  #timer: Timer | undefined;
+
+  constructor(source: Pick<Source, 'deadHosts'>, runtime: Runtime) {
+    this.#source = source;
+    this.#runtime = runtime;
+  }
+
+  add(request: Abandonable, endpoint: Endpoint): void {
+    if (this.#source.deadHosts === undefined) return;
+    this.#requests.set(request, endpoint);
+    this.#timer ??= this.#runtime.setTimer(CHECK_MS, () => this.#check());
+  }
+
+  delete(request: Abandonable): void {
+    if (!this.#requests.delete(request) || this.#requests.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #check(): void {
+    const isDead = this.#source.deadHosts?.();
+    this.#timer = this.#runtime.setTimer(CHECK_MS, () => this.#check());
+    for (const [request, endpoint] of [...this.#requests])
+      if (isDead?.(endpoint.contact)) request.abandon(hostDownError(endpoint));
+  }
+}
+
+function hostDownError(endpoint: Endpoint): Error {
+  const message = `${targetOf(endpoint)} has not answered, and the cluster has declared its member dead`;
+  return Object.assign(new Error(message), { code: 'EHOSTDOWN' });
+}

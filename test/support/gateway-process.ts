@@ -1,0 +1,29 @@
+// A process with several nodes at one side of a gateway.
+
+import { fileURLToPath } from 'node:url';
+import { Disgover } from '../../src/index.js';
+import { type TcpOptions, tcp } from '../../transports/tcp/index.js';
+import { serveCalls } from './processes/child.js';
+
+const nodes: Disgover[] = [];
+const nodeFor = (i: number) => nodes[i % nodes.length] as Disgover;
+
+const calls = {
+  async start({ count, transports, seeds }: { count: number; transports: TcpOptions[]; seeds: string[] }) {
+    for (let i = 0; i < count; i++)
+      nodes.push(await Disgover.start({ transport: transports.map((options) => tcp(options)), seeds }));
+  },
+  async register(names: string[]) {
+    for (const [i, name] of names.entries()) await nodeFor(i).register({ name });
+  },
+  /** The names that are found. */
+  async find(names: string[]) {
+    const found = await Promise.all(names.map((name, i) => nodeFor(i).find({ name })));
+    return found.flatMap((contact) => contact?.name ?? []);
+  },
+};
+
+export type GatewayCalls = typeof calls;
+export const GATEWAY_PROCESS = fileURLToPath(import.meta.url);
+
+if (process.argv[1] === GATEWAY_PROCESS) serveCalls(calls);
