@@ -10,7 +10,6 @@ export type ConditionName =
   | 'outOfDescriptors'
   | 'peerUnresponsive'
   | 'holdersUnreachable'
-  | 'nameShared'
   | 'versionMismatch'
   | 'keeperMissing'
   | 'keeperConflict'
