@@ -35,7 +35,7 @@ export class Parts {
     return this.#rows.host.versions.kindOf(contact as Contact) !== 'single';
   }
 
-  /** Whether the contact may be a merge without leases, whose holders have elements that no host has any more. */
+  /** Whether the holders may keep elements of this contact after the host that added them has left. */
   mayKeepElements(contact: Contact): boolean {
     return this.mayBeSet(contact) && !this.#rows.host.isPart(contact);
   }
