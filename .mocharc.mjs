@@ -14,7 +14,7 @@ export default {
   // leaks.ts reports what is left open, so nothing is hidden by this.
   exit: true,
   reporter: './tools/reporter.mjs',
-  // Only ends what hangs. At full size, under coverage and on a busy machine, a simulation can take minutes.
-  timeout: process.env.DISGOVER_TEST_FULL ? 600_000 : 180_000,
+  // Only ends what hangs. Under coverage and on a busy machine, a simulation or a search can take minutes.
+  timeout: 600_000,
   'forbid-only': Boolean(process.env.CI),
 };
