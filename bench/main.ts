@@ -28,6 +28,8 @@ const benchmarks: Cases = {
   replicas: () => import('./replicas/main.js'),
   watches: () => import('./watches/main.js'),
   actors: () => import('./actors/main.js'),
+  growth: () => import('./growth/main.js'),
+  gone: () => import('./gone/main.js'),
   steady: () => import('./steady/main.js'),
   resolve: () => import('./resolve/main.js'),
 };

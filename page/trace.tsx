@@ -103,7 +103,7 @@ interface ResultProps {
 
 function Result({ trace, live, name }: ResultProps) {
   const { lists } = live.listing;
-  const { steps, requests, ms, hops, found, end } = trace;
+  const { steps, requests, ms, hops, found } = trace;
   const service = found === undefined && lists.services.find(({ id }) => id === name);
   if (service) return <Instances service={service} />;
   const asked = `${counted(requests, 'node')} asked in ${milliseconds(ms)}`;
@@ -115,10 +115,7 @@ function Result({ trace, live, name }: ResultProps) {
             <b>
               “<bdi>{name}</bdi>” was not found.
             </b>{' '}
-            {end === 'closest'
-              ? 'The closest nodes do not have it'
-              : 'The lookup has reached its limit of requests'}
-            : {asked}.
+            {whyNotFound(trace)}: {asked}.
           </>
         ) : (
           <>
@@ -229,8 +226,16 @@ function NodeLabel({ id = '', lists }: { readonly id?: string | undefined; reado
   return <Label item={lists.members.find((member) => member.id === id) ?? { label: id, isNamed: false }} />;
 }
 
-function answerOf({ code, found, named = 0, onBehalf }: Step): string {
+function whyNotFound({ steps, end }: ResultProps['trace']): string {
+  if (steps.some(({ givenUp }) => givenUp !== undefined)) return 'Its host has gone';
+  return end === 'closest'
+    ? 'The closest nodes do not have it'
+    : 'The lookup has reached its limit of requests';
+}
+
+function answerOf({ code, found, givenUp, named = 0, onBehalf }: Step): string {
   if (code !== undefined) return `no response: ${code.replace('ERR_', '')}`;
+  if (givenUp !== undefined) return 'has given up its host';
   if (onBehalf) return found === undefined ? 'asked others without success' : 'asked others and found it';
   return found === undefined ? `named ${counted(named, 'node')}` : 'returned the contact';
 }

@@ -1,5 +1,6 @@
 // The single writer, and the arbiters behind it.
 
+import { Announcements } from '../../src/dht/entities/contacts/announcements.js';
 import {
   Arbitration,
   Contacts,
@@ -41,8 +42,9 @@ function fail(): never {
 function observing(): MicroCase[] {
   const many = Array.from({ length: 4_096 }, () => anyContact({ transport, vectorClock: 1 }));
   const holder = contactsWith(vectorClock());
+  const announcements = new Announcements(holder);
   const announce = (contact: EncodedContact) =>
-    holder.replicas.storeAnnounced(contact, { from: host, isAddressProved: true });
+    announcements.storeAnnounced(contact, { from: host, isAddressProved: true });
   let turn = 0;
   return [
     {

@@ -151,16 +151,19 @@ function Host({ session, lookup: { host } }: Props) {
   if (!session.dead.has(host)) return <span class="host">Its host is {button}.</span>;
   return (
     <span class="host">
-      <b class="fault">Its host {button} is dead.</b> A killed host cannot withdraw its contact, so copies
-      remain until they expire. A PING would get no response, and a find with <code>alive</code> and{' '}
-      <code>fresh</code> would leave the contact out.
+      <b class="fault">Its host {button} is dead.</b> Holders trust a host for 30 seconds after they last
+      heard from it. Then they ask it, and give it up. This clock runs only during lookups.
     </span>
   );
 }
 
-function responseOf({ id, type, found, named = 0 }: LookupStep, steps: readonly LookupStep[]): string {
+function responseOf(
+  { id, type, found, givenUp, named = 0 }: LookupStep,
+  steps: readonly LookupStep[],
+): string {
   if (type === 'failed') return 'It does not respond.';
   if (found !== undefined) return 'It returns the contact.';
+  if (givenUp !== undefined) return 'It has the contact, but has given up its host.';
   const next = steps.filter(({ toldBy }) => toldBy === id).map((step) => nameOf(step.id));
   return `It names ${counted(named, 'node')}${next.length > 0 ? `, among them ${next.join(', ')}` : ''}.`;
 }
@@ -170,6 +173,12 @@ function Outcome({ session, lookup: { id, asker, steps, found, isCached, holders
     return (
       <>
         <b>Not found.</b> That node is dead.
+      </>
+    );
+  if (found === undefined && steps.some(({ givenUp }) => givenUp !== undefined))
+    return (
+      <>
+        <b>Not found.</b> The holders have asked the name’s host, and have given it up.
       </>
     );
   if (found !== undefined && !isCached && steps.at(-1)?.found === undefined)

@@ -10,6 +10,7 @@ export type ConditionName =
   | 'outOfDescriptors'
   | 'peerUnresponsive'
   | 'holdersUnreachable'
+  | 'nameShared'
   | 'versionMismatch'
   | 'keeperMissing'
   | 'keeperConflict'

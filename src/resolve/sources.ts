@@ -5,7 +5,7 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, typeName } from '../base/errors.js';
 import { idOf } from '../base/id/contact-id.js';
 import type { AgentClient } from '../client/agent-client.js';
-import type { Cluster } from '../cluster/index.js';
+import type { Cluster, Member } from '../cluster/index.js';
 import { isFailingAtAgent, namedAtAgent } from './at-agent.js';
 import type { Endpoint } from './endpoint.js';
 import { contactsNamed, type NameSource, onlyNoNodes, otherCase } from './endpoints.js';
@@ -19,6 +19,8 @@ type Node = Cluster['node'];
 /** A cluster, a plain node, or the client of an agent. */
 export type Directory = Cluster | Node | AgentClient;
 
+type HostTest = (contact: Contact) => boolean;
+
 export interface Source {
   /** `fresh`: all known endpoints have failed, so a cached entity may have moved. `last`: the last result. */
   lookUp(name: string, fresh: boolean, last: Pool): readonly Contact[] | Promise<readonly Contact[]>;
@@ -27,7 +29,7 @@ export interface Source {
   /** Whether the source goes on alone, without knowing whether its peers have ended. */
   mayBeCutOff?(): boolean;
   /** Returns a test of whether a contact's host is declared dead. */
-  deadHosts?(): (contact: Contact) => boolean;
+  deadHosts?(): HostTest | Promise<HostTest>;
   /** How long a result is used. */
   readonly maxAgeMs: number;
   /** A fresh lookup asks the hosts. A silent one delays it, and then it may find another, so calls wait. */
@@ -99,18 +101,19 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
       cluster.unhealthy().some(({ contact }) => isInstanceOf(contact, name)),
     mayBeCutOff: () =>
       cluster.node.state === 'isolated' && cluster.members().some(({ state }) => state === 'dead'),
-    deadHosts() {
-      const members = cluster.members();
-      const placesOf = (some: typeof members) => new Set(some.map(placeOf));
-      const dead = placesOf(members.filter(({ state }) => state === 'dead'));
-      // A restarted member may have the address of a dead one.
-      const others = placesOf(members.filter(({ state }) => state === 'alive' || state === 'suspect'));
-      return (contact) => dead.has(placeOf(contact)) && !others.has(placeOf(contact));
-    },
+    deadHosts: () => deadHostsAmong(cluster.members()),
     maxAgeMs: MAX_AGE_MS,
     version: (name, [first]) =>
       first?.contact.service === name ? services.number(name) : cluster.changes.last,
   };
+}
+
+function deadHostsAmong(members: readonly Member[]): HostTest {
+  const placesOf = (some: typeof members) => new Set(some.map(placeOf));
+  const dead = placesOf(members.filter(({ state }) => state === 'dead'));
+  // A restarted member may have the address of a dead one.
+  const others = placesOf(members.filter(({ state }) => state === 'alive' || state === 'suspect'));
+  return (contact) => dead.has(placeOf(contact)) && !others.has(placeOf(contact));
 }
 
 const placeOf = ({ transport }: { readonly transport?: unknown }) =>
@@ -139,6 +142,7 @@ function ofAgent(client: AgentClient, { signal, prefer }: SourceOptions): Source
   return {
     lookUp: (name, fresh, last) => namedAtAgent(client, name, { signal, prefer }, fresh, last),
     hasFailing: (name) => isFailingAtAgent(client, name, signal),
+    deadHosts: async () => deadHostsAmong((await client.members({ signal })).members),
     maxAgeMs: MAX_AGE_MS,
     host: new URL(client.url).hostname,
   };

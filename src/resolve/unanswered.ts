@@ -25,7 +25,7 @@ export class Unanswered {
   add(request: Abandonable, endpoint: Endpoint): void {
     if (this.#source.deadHosts === undefined) return;
     this.#requests.set(request, endpoint);
-    this.#timer ??= this.#runtime.setTimer(CHECK_MS, () => this.#check());
+    if (this.#timer === undefined) this.#checkLater();
   }
 
   delete(request: Abandonable): void {
@@ -34,11 +34,18 @@ export class Unanswered {
     this.#timer = undefined;
   }
 
-  #check(): void {
-    const isDead = this.#source.deadHosts?.();
-    this.#timer = this.#runtime.setTimer(CHECK_MS, () => this.#check());
+  async #check(): Promise<void> {
+    const timer = this.#timer;
+    // An agent that does not respond says nothing about its members.
+    const isDead = await Promise.resolve(this.#source.deadHosts?.()).catch(() => undefined);
+    if (this.#timer !== timer) return;
+    this.#checkLater();
     for (const [request, endpoint] of [...this.#requests])
       if (isDead?.(endpoint.contact)) request.abandon(hostDownError(endpoint));
+  }
+
+  #checkLater(): void {
+    this.#timer = this.#runtime.setTimer(CHECK_MS, () => void this.#check());
   }
 }
 

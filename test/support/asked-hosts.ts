@@ -8,7 +8,7 @@ import type { ContactId } from '../../src/base/id/contact-id.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { addressesOf } from '../../src/base/wire/addresses.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { HostAnswer, Ping, Pong, Question } from '../../src/base/wire/messages.js';
+import type { HostAnswer, HostQuestion, Ping, Pong } from '../../src/base/wire/messages.js';
 import { Arbitration } from '../../src/dht/arbitration/arbitrate.js';
 import { Confirmer } from '../../src/dht/entities/confirm/confirmer.js';
 import { HostChecks, type HostChecksDeps } from '../../src/dht/entities/confirm/host-checks.js';
@@ -101,8 +101,8 @@ export class AskedHosts {
       },
       client: {
         confirm: (to: EncodedContact | readonly TransportInfo[], ping: Asked) => this.#ping(to, ping),
-        pingThrough: async (relay: EncodedContact, id: Uint8Array, _options: unknown, question?: Question) =>
-          (await this.#ping(relay, { id, question }))[0],
+        pingThrough: async (relay: EncodedContact, id: Uint8Array, _options: unknown, asked?: HostQuestion) =>
+          (await this.#ping(relay, { id, ...asked }))[0],
       },
     };
     this.hostChecks = new HostChecks(deps as unknown as HostChecksDeps);

@@ -3,6 +3,7 @@
 import type { Refusal } from '../../src/base/errors.js';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { Announcements } from '../../src/dht/entities/contacts/announcements.js';
 import type { Contacts } from '../../src/dht/entities/contacts/contacts.js';
 import { asConfirmed, type Copy, unconfirmedCopy } from '../../src/dht/entities/contacts/copy.js';
 import type { Sender } from '../../src/dht/entities/contacts/rights.js';
@@ -43,9 +44,9 @@ export function observe(
     case 'buried':
       return contacts.recordTombstone(contact, how.from);
     case 'announced':
-      return contacts.replicas.storeAnnounced(contact, how);
+      return new Announcements(contacts).storeAnnounced(contact, how);
     case 'withdrawn':
-      return contacts.replicas.removeWithdrawn(contact, how);
+      return new Announcements(contacts).removeWithdrawn(contact, how);
   }
 }
 

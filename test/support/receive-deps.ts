@@ -46,7 +46,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
   return {
     options: { k, replicas: k, keepers: undefined, runtime: { now: () => 0 } as never },
     self: { contact: own },
-    alarms: { after: unexpected },
+    alarms: { after: unexpected, sleep: unexpected },
     arbitration: { largeSets: { abridge: (merge: unknown) => merge } as never, hasNoRoomFor: no },
     holder: {
       handleAnnounce,
@@ -60,11 +60,17 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     peers: { onFindNode: nothing },
     joiners: { latestProcessOf: (node) => node, delayReply: nothing },
     portChecks: { isUnreached: no },
+    bridges: { gatewaysFor: () => [] },
     merger: { onFindNode: nothing },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
     contacts: { held: { hasId: () => true, isDeclined, isUnconfirmed: no } as never },
-    registrar: { confirmsDigest: no, winners: { contactForPing: hosted } as never, answerAbout },
+    registrar: {
+      confirmsDigest: no,
+      lapses: { settle: nothing } as never,
+      winners: { contactForPing: hosted } as never,
+      answerAbout,
+    },
     relayService: {
       hosts: { ping: passOn } as never,
       finds: { run: findFor } as never,

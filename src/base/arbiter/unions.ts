@@ -23,7 +23,8 @@ type Collection = Record<string, unknown> | unknown[];
 
 /** The most calls of the arbiter for one contact, and the most entries that a variant keeps of each collection. */
 const MAX_TRIALS = 16;
-const ADDRESS_FIELDS = ['url', 'address', 'host', 'port'];
+/** The fields of `data` that say where a server is. */
+export const ADDRESS_FIELDS = ['url', 'address', 'host', 'port'];
 const NOWHERE = { type: 'tcp', host: 'example.invalid', port: 1 };
 const NONE: Unions = { paths: [], isWhole: false, hasElements: false };
 

@@ -73,8 +73,9 @@ function stepCells(step: LookupStep): string[] {
   ];
 }
 
-function answerOf({ code, found, named, onBehalf }: LookupStep): string {
+function answerOf({ code, found, givenUp, named, onBehalf }: LookupStep): string {
   if (code !== undefined) return code;
+  if (givenUp !== undefined) return 'has given up its host';
   if (onBehalf) return found === undefined ? 'has not found it' : 'has found it';
   return found === undefined ? `${named} nodes` : 'has it';
 }

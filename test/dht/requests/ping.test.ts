@@ -70,7 +70,7 @@ describe('answerPing', () => {
       return { contact };
     });
     expect(await pong).to.deep.equal({ type: 'pong', requestId: 7, contact });
-    expect(asked).to.deep.equal([[idOf('other'), asker, undefined]]);
+    expect(asked).to.deep.equal([[idOf('other'), asker, { question: undefined }]]);
   });
 
   it('returns no contact when the relayed host has none, and a refusal when it may not be asked', async () => {

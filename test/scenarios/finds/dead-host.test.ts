@@ -74,6 +74,49 @@ describe('an entity whose host is silent', () => {
       }));
 });
 
+describe('a trace of an entity whose host is killed', () => {
+  it('finds nothing, and shows that the holders have given up the host', () =>
+    withFewHolders({}, async (nodes) => {
+      const [host, reader] = farthest(nodes);
+      await host.register({ id, data: 1 });
+      nodes.kill(host);
+      await nodes.runtime.sleep(31_000);
+      const { found, steps } = await reader.trace(id);
+      expect(found).to.equal(undefined);
+      expect(steps.flatMap(({ givenUp }) => givenUp?.data ?? [])).to.deep.equal(Array(K).fill(1));
+    }));
+});
+
+describe('an entity whose host is client-only', () => {
+  const withHost = (scenario: (nodes: SimulatedGroup, host: Disgover) => Promise<void>) =>
+    withFewHolders({}, async (nodes) => {
+      const host = await nodes.start('host', [closestFirst(nodes)[0] as string], { listen: false });
+      await host.register({ id, data: 1 });
+      await nodes.runtime.sleep(120_000);
+      await scenario(nodes, host);
+    });
+
+  it('is found for 30 s after the host is killed, and then no longer, although nobody has asked meanwhile', async () => {
+    for (const [ms, data] of [
+      [28_000, '1'],
+      [31_000, undefined],
+    ] as const)
+      await withHost(async (nodes, host) => {
+        nodes.kill(host);
+        await nodes.runtime.sleep(ms);
+        expect(await foundByAll(nodes)).to.deep.equal([data]);
+      });
+  });
+
+  it('is found during a short outage long after its links have broken once', () =>
+    withHost(async (nodes, host) => {
+      nodes.breakLinks(host);
+      await nodes.runtime.sleep(120_000);
+      nodes.cutOff(host);
+      expect((await farthest(nodes)[0].find(id))?.data).to.equal(1);
+    }));
+});
+
 describe('an entity whose host closes without withdrawing it', () => {
   it('is found during a restart of almost 30 s, however old its last announce was', () =>
     withFewHolders({}, async (nodes) => {

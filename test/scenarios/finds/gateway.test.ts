@@ -34,22 +34,20 @@ async function outcomesOf(label: string, hosts: readonly Disgover[], readers: re
 }
 
 describe('nodes behind a gateway @slow', () => {
-  it('find the names of outer nodes and of another site, and are found by them', () =>
-    new SimulatedGroup().run(async (group) => {
-      await group.startMany(OUTER_NODES);
-      const outer = group.all;
-      const [north, south] = [await startSite(group, 'north'), await startSite(group, 'south')];
-      const gateways = ['gateway-north', 'gateway-south'].map((host) => group.get(host));
-      for (const node of [...outer, ...gateways])
-        for (const gateway of gateways) if (gateway !== node) await node.ping(gateway.contact);
-      await group.runtime.sleep(60_000);
-      expect({
-        outwards: await outcomesOf('a', outer, north),
-        inwards: await outcomesOf('b', north, outer),
-        across: await outcomesOf('c', north, south),
-      }).to.deep.equal({ outwards: ['found'], inwards: ['found'], across: ['found'] });
-      expect(await south[0]?.find({ name: 'unknown' })).to.equal(undefined);
-    }));
+  for (const size of [OUTER_NODES, 300])
+    it(`find the names of ${size} outer nodes and of another site, and are found by them`, () =>
+      new SimulatedGroup().run(async (group) => {
+        await group.startMany(size);
+        const outer = group.all;
+        const [north, south] = [await startSite(group, 'north'), await startSite(group, 'south')];
+        await group.runtime.sleep(10_000);
+        expect({
+          outwards: await outcomesOf('a', outer, north),
+          inwards: await outcomesOf('b', north, outer),
+          across: await outcomesOf('c', north, south),
+        }).to.deep.equal({ outwards: ['found'], inwards: ['found'], across: ['found'] });
+        expect(await south[0]?.find({ name: 'unknown' })).to.equal(undefined);
+      }));
 
   it('say that they cannot reach their holders if their network has no name, until they can', () =>
     new SimulatedGroup().run(async (group) => {

@@ -541,7 +541,9 @@ describe('a write with strict: false', () => {
               i === 0 ? [] : ['node-0'],
               i === 0 ? { expect: 1 } : {},
             );
-            await Promise.all(namesOf(20).map((name) => node.register({ name: `${name} of ${i % size}` })));
+            // The first node stays as the seed, so nobody replaces it.
+            const place = i === 0 ? 'the seed' : i % size;
+            await Promise.all(namesOf(20).map((name) => node.register({ name: `${name} of ${place}` })));
             if (i > size) {
               await group.get(`node-${i - size}`).unregister({ name: `name 0 of ${i % size}` });
               await group.take(`node-${i - size}`).close();

@@ -157,4 +157,35 @@ describe('a server whose tags are merged', () => {
         await group.runtime.sleep(6_000);
         expect(await sizesIn(group)).to.deep.equal([undefined]);
       }));
+
+  const byClockWithTags: StartOptions = {
+    ...vectorClock(),
+    arbiter: (a: Contact | undefined, b: Contact) => {
+      const [loser, winner] = a && Number(a.vectorClock) > Number(b.vectorClock) ? [b, a] : [a, b];
+      return withPort(loser, winner);
+    },
+  };
+  for (const [name, options] of [
+    ['compose', composed],
+    ['a plain function', () => byClockWithTags],
+  ] as const)
+    for (const exit of ['closes', 'is killed', 'loses power'] as const)
+      it(`by ${name} is at the address of a living host after the later one ${exit}`, () =>
+        among(options, async (group) => {
+          const [earlier, later] = [
+            await group.start('earlier', ['node-0']),
+            await group.start('later', ['node-0']),
+          ];
+          await earlier.register({ ...POOL, data: { port: 1, workers: { a: 1 } } });
+          await later.register({ ...POOL, data: { port: 2, workers: { b: 1 } } });
+          expect(Object((await group.get('node-0').find(POOL))?.data).port).to.equal(2);
+          if (exit === 'closes') await group.take(later).close();
+          else group.kill(later, { silent: exit === 'loses power' });
+          await group.runtime.sleep(31_000);
+          for (const node of group.all)
+            expect(await node.find(POOL), group.nameOf(node)).to.deep.include({
+              transport: earlier.contact.transport,
+              data: { port: 1, workers: { a: 1, b: 1 } },
+            });
+        }));
 });

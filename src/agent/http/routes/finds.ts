@@ -59,6 +59,7 @@ const step = object({
   'named?': count,
   'onBehalf?': { type: 'boolean' },
   'found?': contact,
+  'givenUp?': contact,
   'code?': text,
 });
 

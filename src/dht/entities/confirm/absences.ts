@@ -1,4 +1,4 @@
-// Decides when a node gives up a host, so that finds no longer return its contacts.
+// Remembers the hosts that fail their checks, and decides when to give one up, so that finds no longer return its contacts.
 //
 // Problem: one failed check does not tell a dead host from a short outage, and checks are made only when somebody asks.
 // Two short outages that are far apart must not add up to a long one.
@@ -6,14 +6,20 @@
 // So after a failed check the node keeps asking the host, once for all its ids. The copies stay in the store: the host may
 // return, and a successor's version must follow theirs.
 //
-// Invariant: a host is given up only if its own address has refused the last check, or if it has failed every check for
+// Invariant: a host is given up only if its own address has refused the last check, or if it has been out of reach for
 // times.silentNodeMs. Any response or announce of the host ends that.
 
 import { limits } from '../../../base/limits.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { times } from '../../times.js';
-import { type HostCopy, hostKeyOf, isSeenAfter } from '../contacts/copy.js';
+import {
+  type Confirmation,
+  type HostCopy,
+  hostKeyOf,
+  isSeenAfter,
+  mayAnswerLater,
+} from '../contacts/copy.js';
 
 export interface AbsencesDeps {
   readonly alarms: Pick<Alarms, 'sleep'>;
@@ -21,17 +27,22 @@ export interface AbsencesDeps {
   readonly ask: (copy: HostCopy) => Promise<unknown>;
 }
 
+export type Failure = Extract<Confirmation, { type: 'silent' }>;
+
 /** A run of failed checks of one host. */
-interface Absence {
+export interface Absence {
   readonly since: number;
   /** What the host is asked about. */
   readonly copy: HostCopy;
+  lastFailure: Failure;
+  lastAskedAt: number;
   lastFailedAt: number;
-  hasExited: boolean;
 }
 
 /** The pause between two checks of a host that is given up. */
 const RARE_CHECK_MS = 60_000;
+/** A check may end without a result, as when this node is overloaded. */
+const MIN_PAUSE_MS = times.minSilentHostMs;
 
 export class Absences {
   readonly #deps: AbsencesDeps;
@@ -41,21 +52,34 @@ export class Absences {
     this.#deps = deps;
   }
 
+  get size(): number {
+    return this.#byHost.size;
+  }
+
+  of(copy: HostCopy): Readonly<Absence> | undefined {
+    return this.#byHost.get(hostKeyOf(copy.contact, copy.host));
+  }
+
   isGivenUp(copy: HostCopy): boolean {
-    const absence = this.#byHost.get(hostKeyOf(copy.contact, copy.host));
+    const absence = this.of(copy);
     return absence !== undefined && !isSeenAfter(copy, absence.since) && isFinal(absence);
   }
 
-  /** @param hasExited Whether the host's own address has refused the connection. */
-  recordFailure(hostKey: string, copy: HostCopy, hasExited: boolean): void {
+  /** @param goneMs For how long the host's relays have been without it. */
+  recordFailure(copy: HostCopy, failure: Failure, askedAt: number, goneMs = 0): void {
     const now = this.#deps.now();
+    const hostKey = hostKeyOf(copy.contact, copy.host);
     const known = this.#byHost.get(hostKey);
     if (known !== undefined && !isSeenAfter(copy, known.since)) {
+      known.lastFailure = failure;
+      known.lastAskedAt = askedAt;
       known.lastFailedAt = now;
-      known.hasExited = hasExited;
       return;
     }
-    const absence = { since: now, copy, lastFailedAt: now, hasExited };
+    // A check that has taken longer shows a pause of this process.
+    const failingSince = Math.max(askedAt, now - limits.lookupMs);
+    const since = Math.max(failingSince - goneMs, Math.min(failingSince, copy.seenAt ?? Infinity));
+    const absence = { since, copy, lastFailure: failure, lastAskedAt: askedAt, lastFailedAt: now };
     this.#byHost.set(hostKey, absence);
     void this.#keepAsking(hostKey, absence);
   }
@@ -64,26 +88,29 @@ export class Absences {
     this.#byHost.delete(hostKey);
   }
 
-  get size(): number {
-    return this.#byHost.size;
-  }
-
   /** Ends when the host responds, and at the latest when all copies that it had announced have expired. */
   async #keepAsking(hostKey: string, absence: Absence): Promise<void> {
     const { alarms, now, ask } = this.#deps;
     const isOpen = () => this.#byHost.get(hostKey) === absence;
     while (isOpen() && now() < absence.since + limits.registrationMs) {
-      const pauseMs = isFinal(absence) ? RARE_CHECK_MS : times.redeliveryMs;
+      const pauseMs = this.#pauseMsOf(absence);
       const dueAt = now() + pauseMs;
       await alarms.sleep(pauseMs);
       // While this process was paused, the host may have run.
       if (now() > dueAt + times.redeliveryMs) break;
-      if (isOpen() && now() - absence.lastFailedAt >= pauseMs / 2) await ask(absence.copy);
+      const isDecisive = !isFinal(absence) && now() >= absence.since + times.silentNodeMs;
+      if (isOpen() && (isDecisive || now() - absence.lastFailedAt >= pauseMs / 2)) await ask(absence.copy);
     }
     if (isOpen()) this.end(hostKey);
   }
+
+  #pauseMsOf(absence: Absence): number {
+    if (isFinal(absence)) return RARE_CHECK_MS;
+    const untilDecisiveMs = absence.since + times.silentNodeMs - this.#deps.now();
+    return Math.max(MIN_PAUSE_MS, Math.min(times.redeliveryMs, untilDecisiveMs));
+  }
 }
 
-function isFinal({ since, lastFailedAt, hasExited }: Absence): boolean {
-  return hasExited || lastFailedAt - since >= times.silentNodeMs;
+function isFinal({ since, copy, lastFailure, lastAskedAt }: Absence): boolean {
+  return !mayAnswerLater(lastFailure, copy) || lastAskedAt - since >= times.silentNodeMs;
 }

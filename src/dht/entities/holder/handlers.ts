@@ -2,9 +2,11 @@
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
+import type { Alarms } from '../../../base/runtime/alarms.js';
 import type { FindNode, Share } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
 import type { ResolvedOptions } from '../../options.js';
+import type { Registrar } from '../registrar/registrar.js';
 import type { Handoff } from './handoff/handoff.js';
 import type { Holder } from './holder.js';
 import {
@@ -19,6 +21,8 @@ import {
 
 export interface HolderHandlerDeps {
   readonly options: Pick<ResolvedOptions, 'runtime'>;
+  readonly alarms: Pick<Alarms, 'sleep'>;
+  readonly registrar: Pick<Registrar, 'lapses'>;
   readonly holder: Pick<Holder, 'contactToServe' | 'withdrawAll'>;
   readonly handoff: Pick<Handoff, 'whyUnsure' | 'awaitPendingCopies' | 'shareSender' | 'receiver'>;
 }
@@ -26,13 +30,27 @@ export interface HolderHandlerDeps {
 /** @param subscribe For a watch. It gets the value before the host has confirmed it, so that no change is missed. */
 export function onFind(
   request: FindNode,
-  _session: Session,
-  { handoff, holder, options: { runtime } }: HolderHandlerDeps,
+  session: Session,
+  deps: HolderHandlerDeps,
   subscribe?: (id: ContactId, value: Later<Value>) => number,
 ): Later<Outcome> {
+  const {
+    handoff,
+    holder,
+    alarms,
+    registrar,
+    options: { runtime },
+  } = deps;
   const { freshness = DEFAULT_FRESHNESS } = request;
   const id = idOfTarget(request) as ContactId;
   const waitMs = Math.min(freshness.waitMs, limits.requestCeilingMs);
+  const settling = registrar.lapses.settle(id);
+  if (settling !== undefined) {
+    const withoutWait = { ...request, freshness: { ...freshness, waitMs: 0 } };
+    return Promise.race([settling, alarms.sleep(waitMs)]).then(() =>
+      registrar.lapses.has(id) ? { unsure: 'joining' } : onFind(withoutWait, session, deps, subscribe),
+    );
+  }
   const prepared = waitMs > 0 ? handoff.awaitPendingCopies(id, waitMs) : handoff.whyUnsure;
   const until = prepared instanceof Promise ? runtime.now() + waitMs : undefined;
   return then(prepared, (unsure) => {

@@ -26,7 +26,7 @@ export interface AnnouncerDeps {
   >;
   readonly registrations: Pick<LocalRegistrations, 'has' | 'get' | 'lifetimeMs' | 'size'>;
   /** Called after each send of an id, once its next one is scheduled. */
-  readonly onSent?: (id: ContactId) => void;
+  readonly onSent?: (id: ContactId, ackLevel: AckLevel) => void;
   /** Called while announces have reached too few holders for minutes. */
   readonly onHoldersUnreachable?: (lasts: () => boolean) => void;
 }
@@ -272,7 +272,7 @@ export class Announcer {
     else if (registrations.has(id)) this.#schedule.set(id, ackLevel, registrations.lifetimeMs(id));
     else this.#schedule.delete(id);
     if (registrations.has(id)) this.#recordReach(ackLevel);
-    this.#deps.onSent?.(id);
+    this.#deps.onSent?.(id, ackLevel);
   }
 
   #recordReach(ackLevel: AckLevel): void {

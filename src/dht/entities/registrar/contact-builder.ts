@@ -25,6 +25,8 @@ const ADDRESS_GROWTH_BYTES = 16;
 /** The fields that a contact with a random id is expected to have. Any other may be a misspelled `name` or `id`. */
 const FIELDS_WITHOUT_ID = ['id', 'data', 'transport', 'service', 'vectorClock'];
 
+const FIELDS_WITHOUT_VERSION = ['name', 'service'];
+
 const DROPPED_UPDATE =
   "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
   "leave out any old version, give the node the arbiter's arbiterDefaults if it has one, or unregister(id) first, as for a lower rank";
@@ -203,6 +205,32 @@ export class ContactBuilder {
       return undefined;
     const next = this.fill(unversioned, latest);
     return arbitration.prefersStored(latest, next) ? undefined : next;
+  }
+
+  /**
+   * Another host's contact, with the version that it would have got if that host had known `previous`. Returns `undefined`
+   * if the arbiter's defaults throw.
+   */
+  asSuccessor(contact: EncodedContact, previous: EncodedContact): EncodedContact | undefined {
+    try {
+      return this.fill(this.#withoutArbiterFields(contact, previous), previous);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Whether `version` has a field of the arbiter with the value that the application has given in `input`. */
+  hasGivenVersion(version: EncodedContact, input: EncodedContact): boolean {
+    const isGiven = (name: string) =>
+      !FIELDS_WITHOUT_VERSION.includes(name) && haveSameFields([name], input, version);
+    const given = metadataNamesOf(input).filter(isGiven);
+    if (given.length === 0) return false;
+    try {
+      const applicationFields = this.#withoutArbiterFields(input, version);
+      return given.some((name) => !Object.hasOwn(applicationFields, name));
+    } catch {
+      return true; // The arbiter's defaults need one of the given fields.
+    }
   }
 
   /** Warns if we have just registered `update`, but the arbiter has kept the content of our `previous` registration. */

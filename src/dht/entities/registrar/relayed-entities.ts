@@ -18,6 +18,8 @@ import type { Relays } from '../relay/relays.js';
 import type { ContactBuilder } from './contact-builder.js';
 import type { RegistrarDeps } from './deps.js';
 
+type ContactOf = (id: ContactId) => EncodedContact | undefined;
+
 export class RelayedEntities {
   readonly #deps: RegistrarDeps;
   readonly #builder: ContactBuilder;
@@ -125,14 +127,14 @@ export class RelayedEntities {
   }
 
   /** Our contacts, in batches that each fit into one request. Stops at the number that a relay will store. */
-  batches(): Iterable<readonly EncodedContact[]> {
-    return framesOf(this.#contactsUpToRelayLimit());
+  batches(contactOf: ContactOf): Iterable<readonly EncodedContact[]> {
+    return framesOf(this.#contactsUpToRelayLimit(contactOf));
   }
 
-  *#contactsUpToRelayLimit(): Iterable<EncodedContact> {
+  *#contactsUpToRelayLimit(contactOf: ContactOf): Iterable<EncodedContact> {
     let count = 0;
     for (const id of this.#inputs.keys()) {
-      const ourContact = this.#deps.contacts.registrations.get(id);
+      const ourContact = contactOf(id);
       if (ourContact === undefined) continue;
       if (++count > limits.relayedIdsPerSession) return;
       yield ourContact;

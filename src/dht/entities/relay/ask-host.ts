@@ -1,12 +1,13 @@
 // Pings the host of a contact: directly, or through its relays if the host cannot be dialled.
 
 import { DisgoverError, Refusal } from '../../../base/errors.js';
+import { provesExit } from '../../../base/evidence.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { addressesOf, type RelayAddress, relaysOf } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { HostAnswer, Question } from '../../../base/wire/messages.js';
+import type { HostAnswer, HostQuestion } from '../../../base/wire/messages.js';
 import type { RequestOptions, RpcClient } from '../../../net/rpc/client.js';
 import type { Routing } from '../../kademlia/routing/routing.js';
 import type { OwnNode } from '../../own-node.js';
@@ -50,18 +51,19 @@ export function askHost<Result>(
 }
 
 /**
- * Pings a host through its relays, and resolves to the host's first response. The result is empty if relays
- * respond but none gets an answer from the host.
+ * Pings a host through its relays, and resolves to the host's first response. If relays respond but none gets an answer from
+ * the host, the result has only `heardMs`: for how long every running relay has been without it.
  * @throws the same errors as `askHost`. If all relays fail, the last failure is thrown.
  */
 export async function askRelays(
   target: EncodedContact,
   deps: AskingDeps,
   options: RequestOptions,
-  question?: Question,
+  question?: HostQuestion,
 ): Promise<HostAnswer> {
   const { signal } = options;
   let hasRelayAnswered = false;
+  let heardMs = Number.POSITIVE_INFINITY;
   let lastError: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can connect to');
   const hostAnswer = withResolvers<HostAnswer>();
   const tryRelay = async (pingRelay: () => Promise<HostAnswer>) => {
@@ -69,8 +71,10 @@ export async function askRelays(
       const answer = await pingRelay();
       if (isFromHost(answer, target)) hostAnswer.resolve(answer);
       hasRelayAnswered = true;
+      heardMs = Math.min(heardMs, answer.heardMs ?? 0);
     } catch (error) {
       if (signal?.aborted || isClosedError(error)) hostAnswer.reject(error);
+      if (!provesExit(error)) heardMs = 0;
       lastError = error;
     }
   };
@@ -89,7 +93,7 @@ export async function askRelays(
   const answer = await Promise.race([hostAnswer.promise, Promise.all(attempts).then(() => undefined)]);
   if (answer) return answer;
   if (!hasRelayAnswered) throw lastError;
-  return {};
+  return { heardMs };
 }
 
 /** Returns a function that asks the relay, or `undefined` if this node cannot reach the relay. */
@@ -98,13 +102,17 @@ function prepareRelayPing(
   target: EncodedContact,
   { self, client, routing, relayHooks }: AskingDeps,
   options: RequestOptions,
-  question: Question | undefined,
+  question: HostQuestion | undefined,
 ): (() => Promise<HostAnswer>) | undefined {
   if (relayId === self.contact.id) return () => pingOwnRelayedHost(target, relayHooks, options, question);
   // Prefer the relay's address in the routing table. The address in the contact is the one that the host uses,
   // and might not work from here.
   const relayInTable = routing.get(relayId);
   if (relayInTable === undefined && !self.hasTransport(address.type)) return undefined;
+  // After a relay's restart with a new key, each question to the old key would cost a failed handshake.
+  if (relayInTable === undefined && (routing.lastIdAt(address) ?? relayId) !== relayId)
+    return () =>
+      Promise.reject(new DisgoverError('ID_MISMATCH', 'another node has the address of the relay'));
   const relay = relayInTable ?? EncodedContact.from({ id: relayId, transport: address });
   return () => client.pingThrough(relay, target.idBytes, options, question);
 }
@@ -114,7 +122,7 @@ async function pingOwnRelayedHost(
   target: EncodedContact,
   relayHooks: AskingDeps['relayHooks'],
   { signal }: RequestOptions,
-  question: Question | undefined,
+  question: HostQuestion | undefined,
 ): Promise<HostAnswer> {
   const pendingAnswer = Promise.resolve(relayHooks?.askHost(target.id, question));
   const answer = await abortable(pendingAnswer, signal);
@@ -122,9 +130,11 @@ async function pingOwnRelayedHost(
   return answer ?? {};
 }
 
-/** Whether a relay's answer comes from the host. A relay that cannot reach the host sends an empty answer. */
+/** Whether a relay's answer comes from the host. */
 function isFromHost(answer: HostAnswer, target: EncodedContact): boolean {
-  return checkedContactIn(answer, target) !== undefined || answer.confirmation !== undefined;
+  return (
+    checkedContactIn(answer, target) !== undefined || (answer.confirmation ?? answer.confirmed) !== undefined
+  );
 }
 
 function isClosedError(error: unknown): boolean {

@@ -9,7 +9,7 @@ import { limits } from '../../../base/limits.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
 import { picked } from '../../../base/runtime/random.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Exact, Freshness, HostAnswer, Question } from '../../../base/wire/messages.js';
+import type { Exact, Freshness, HostAnswer, HostQuestion } from '../../../base/wire/messages.js';
 import { reachOf } from '../../../base/wire/reach.js';
 import { findNodeOf } from '../../../net/rpc/client.js';
 import type { Session } from '../../../net/session/session.js';
@@ -61,7 +61,7 @@ export class RelayService implements RelayHooks {
     });
   }
 
-  askHost(id: ContactId, question?: Question): Promise<HostAnswer> | Refusal | undefined {
+  askHost(id: ContactId, question?: HostQuestion): Promise<HostAnswer> | Refusal | undefined {
     return this.hosts.ping(id, undefined, question);
   }
 
@@ -76,11 +76,6 @@ export class RelayService implements RelayHooks {
       if (offering.push(host) === OFFERS_IN_ANSWER) break;
     }
     return offering;
-  }
-
-  /** Whether a connected host has announced exactly this contact and has not withdrawn it. */
-  isRelayed(contact: EncodedContact): boolean {
-    return this.hosts.get(contact.id)?.contact.equals(contact) === true;
   }
 
   /**
@@ -120,7 +115,7 @@ export class RelayService implements RelayHooks {
       const dueIds = [...ids];
       ids.clear();
       await this.#alarms.sleep(times.closeSilenceMs);
-      for (const id of dueIds) await this.hosts.ping(id, undefined, question);
+      for (const id of dueIds) await this.hosts.ping(id, undefined, { question });
     }
     this.#idsToPrompt.delete(twin);
   }

@@ -45,6 +45,8 @@ interface WatchedId {
   readonly copiesFingerprint: string;
   /** A fingerprint of the contact that we returned to the watchers. Absent until the first response is ready. */
   responseFingerprint?: string;
+  /** The replicas by their hosts' keys, if the value stays as it is for as long as these hosts respond. */
+  steadyHosts?: readonly (readonly [hostKey: string, copy: HostCopy])[] | undefined;
 }
 
 /** The pings of one round of checks, by host. False means no answer, or that the registration has ended. */
@@ -64,6 +66,10 @@ export class Watchers {
   // The total number of subscriptions, at most limits.watchedForOthers.
   #subscriptionCount = 0;
   #isMonitoring = false;
+  /** When every watched id is next checked against its host, in case we have missed a withdrawal. */
+  #nextRefreshAt = 0;
+  /** The routing table's count of changes at the last round of checks. */
+  #tableChanges = 0;
 
   constructor(deps: WatchersDeps) {
     this.#deps = deps;
@@ -196,32 +202,57 @@ export class Watchers {
     }
   }
 
-  /** Detects changes that nobody announces, such as a crashed host. */
+  /**
+   * Detects changes that nobody announces, such as a crashed host. A usual round pings each host once, and looks only at the ids
+   * of hosts that fail. All ids are checked after a change of the routing table, and once in limits.cacheMs.
+   */
   async #checkAllIds(): Promise<void> {
+    const { options, routing } = this.#deps;
+    const isRefreshDue = options.runtime.now() >= this.#nextRefreshAt;
+    if (isRefreshDue) this.#nextRefreshAt = options.runtime.now() + limits.cacheMs;
+    const checksAll = isRefreshDue || routing.changeCount !== this.#tableChanges;
+    this.#tableChanges = routing.changeCount;
     const pings: HostPings = new Map();
-    await Promise.all([...this.#watchedIds].map(([id, watchedId]) => this.#checkId(id, watchedId, pings)));
+    for (const [id, watchedId] of this.#watchedIds) {
+      if (checksAll || watchedId.steadyHosts === undefined) void this.#checkId(id, watchedId, pings);
+      else for (const [hostKey, copy] of watchedId.steadyHosts) void this.#pingHostOnce(hostKey, copy, pings);
+    }
+    await Promise.all(
+      Array.from(pings, ([hostKey, ping]) => this.#checkIdsIfHostFails(hostKey, ping, pings)),
+    );
+  }
+
+  async #checkIdsIfHostFails(hostKey: string, ping: Promise<boolean>, pings: HostPings): Promise<void> {
+    if (await ping) return;
+    for (const [id, watchedId] of this.#watchedIds)
+      if (watchedId.steadyHosts?.some(([key]) => key === hostKey)) void this.#checkId(id, watchedId, pings);
   }
 
   /** Pings the id's hosts, recomputes its value, and notifies its watchers if that value has changed. */
   async #checkId(id: ContactId, watchedId: WatchedId, pings: HostPings): Promise<void> {
     const { contacts, confirmer, routing } = this.#deps;
+    watchedId.steadyHosts = undefined;
     // In these cases our replicas cannot show the id's value, so make the watchers run a new find.
     if (this.#hasAppearedAsNode(id, watchedId) || routing.isTooFarToHold(watchedId.key)) {
       this.#notifyAll(id, watchedId);
       return;
     }
     const replicas = contacts.held.copiesOf(id).filter(isHostCopy);
-    const pingResults = await Promise.all(replicas.map((copy) => this.#pingHostOnce(copy, pings)));
+    const hosts = replicas.map((copy) => [hostKeyOf(copy.contact, copy.host), copy] as const);
+    const pingResults = await Promise.all(hosts.map(([key, copy]) => this.#pingHostOnce(key, copy, pings)));
     const haveAllHostsConfirmed = pingResults.every(Boolean);
     if (haveAllHostsConfirmed) this.#refreshStaleReplicas(replicas);
     // To save requests, a host's ping may have been about another of its ids. So a failed ping does not show that
     // this id has changed, and we ask the hosts about this id's copies, however fresh they are.
     const maxAgeMs = haveAllHostsConfirmed ? limits.republishMs : 0;
     const confirmOptions = { maxAgeMs, waitMs: HOST_WAIT_MS, alive: true };
-    const confirmedValue = await confirmer.confirmedValueOf(contacts.copiesOf(id), confirmOptions);
+    const copies = contacts.copiesOf(id);
+    const confirmedValue = await confirmer.confirmedValueOf(copies, confirmOptions);
     const value = contacts.orListedDuringRestart(id, confirmedValue);
     // Our response to the subscribing find is not ready yet, so there is nothing to compare the value with.
     if (watchedId.responseFingerprint === undefined) return;
+    const isUndisputed = value === confirmedValue && copies.every(({ status }) => status === 'confirmed');
+    if (haveAllHostsConfirmed && isUndisputed) watchedId.steadyHosts = hosts;
     const isHostSilent = value?.silent === 'host';
     this.#notifyIfValueChanged(id, watchedId, isHostSilent ? NO_CONTACT : fingerprintOf(value?.contact));
   }
@@ -238,8 +269,7 @@ export class Watchers {
    * Pings the copy's host. Resolves to false if the host does not answer, or no longer has the registration. To
    * save requests, a host that is already in `pings` is not pinged again, even about a different id.
    */
-  #pingHostOnce(copy: HostCopy, pings: HostPings): Promise<boolean> {
-    const hostKey = hostKeyOf(copy.contact, copy.host);
+  #pingHostOnce(hostKey: string, copy: HostCopy, pings: HostPings): Promise<boolean> {
     const earlierPing = pings.get(hostKey);
     if (earlierPing !== undefined) return earlierPing;
     // Rely on a cached failure of this host as briefly as `askWithin` allows.
@@ -251,10 +281,10 @@ export class Watchers {
     return ping;
   }
 
-  /** Asks the hosts about replicas that they have not confirmed recently, in case we have missed a withdrawal. */
+  /** Asks the hosts about replicas whose confirmation would be too old by the next refresh. */
   #refreshStaleReplicas(replicas: readonly HostCopy[]): void {
-    const { options, hostChecks } = this.#deps;
-    const freshSince = options.runtime.now() - limits.cacheMs;
+    const { hostChecks } = this.#deps;
+    const freshSince = this.#nextRefreshAt - limits.cacheMs - times.pollMs;
     // There is no need to wait: `ask` removes a withdrawn replica, and that removal notifies the watchers.
     for (const copy of replicas) if (!isUsableUnasked(copy, freshSince)) void hostChecks.ask(copy);
   }

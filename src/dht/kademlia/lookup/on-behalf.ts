@@ -15,7 +15,7 @@ import type { Nodes } from '../../../base/wire/messages.js';
 import { isBridging } from '../../../base/wire/reach.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import type { OwnNode } from '../../own-node.js';
-import type { Bridges } from '../bridges/bridges.js';
+import { type Bridges, bridgesBeyond, isGateway } from '../bridges/bridges.js';
 import type { LookupEnd } from './lookup.js';
 import { LookupPeer } from './lookup-peer.js';
 import type { DriverDeps, QueryStep, Visit } from './run-lookup.js';
@@ -120,15 +120,11 @@ export class OnBehalf {
     return this.#bridgesBeyond(this.#reachedBridges).length === 0;
   }
 
-  /** One known bridge for each transport that neither we nor these nodes have, such as the gateway of another site. */
+  /** One bridge for each transport that neither we nor these nodes have, such as the gateway of another site. */
   #bridgesBeyond(nodes: readonly EncodedContact[]): readonly EncodedContact[] {
-    const typesOf = (node: EncodedContact) => node.addresses.map(({ type }) => type);
-    const reach = new Set([...this.#deps.self.transportNames, ...nodes.flatMap(typesOf)]);
-    return this.#deps.bridges.contacts.filter((bridge) => {
-      const leadsFurther = isBridging(reach, bridge);
-      for (const type of typesOf(bridge)) reach.add(type);
-      return leadsFurther;
-    });
+    const types = nodes.flatMap(({ addresses }) => addresses.map(({ type }) => type));
+    const candidates = [...this.#deps.bridges.contacts, ...this.#listedBridges().filter(isGateway)];
+    return bridgesBeyond([...this.#deps.self.transportNames, ...types], candidates);
   }
 
   /** Whether the node has a transport that we lack, so that it can search there for us. */
@@ -152,7 +148,10 @@ export class OnBehalf {
   /** The bridges that this node met earlier or, if there are none, those listed in the lookup's responses. */
   #fallbackBridges(): readonly EncodedContact[] {
     const knownBridges = this.#deps.bridges.contacts;
-    if (knownBridges.length > 0) return knownBridges;
+    return knownBridges.length > 0 ? knownBridges : this.#listedBridges();
+  }
+
+  #listedBridges(): readonly EncodedContact[] {
     return this.#listedNodes.flat().filter((node) => this.#isBridge(node) && this.#driver.isEligible(node));
   }
 

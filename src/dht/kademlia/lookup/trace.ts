@@ -27,6 +27,8 @@ export interface LookupStep {
   readonly onBehalf?: true;
   /** The target's contact, if the node has it. */
   readonly found?: Contact;
+  /** Set instead of `found` if the node has the contact, but has given up its host. `find` leaves such a contact out. */
+  readonly givenUp?: Contact;
   /** Why the request failed. */
   readonly code?: ErrorCode;
 }
@@ -47,7 +49,11 @@ export interface LookupTrace {
 }
 
 /** Converts an internal step to its public form. */
-export function stepOf(step: QueryStep, target: Key, found: Contact | undefined): LookupStep {
+export function stepOf(
+  step: QueryStep,
+  target: Key,
+  contact: Pick<LookupStep, 'found' | 'givenUp'> = {},
+): LookupStep {
   const { peer, ms } = step;
   const highestDifferingBit = bucketIndex(target, peer.key);
   return {
@@ -59,7 +65,7 @@ export function stepOf(step: QueryStep, target: Key, found: Contact | undefined)
     ms,
     ...(step.type === 'failed' ? { code: step.error.code } : { named: step.nodes.contacts.length }),
     ...(step.isOnBehalf && { onBehalf: true }),
-    ...(found && { found }),
+    ...contact,
   };
 }
 

@@ -54,6 +54,8 @@ const RECENT_FAILURE_MS = 300_000;
 const TIMER_JITTER = 0.2;
 
 export class Routing implements CheckedTable {
+  /** How many nodes have entered or left the table. */
+  changeCount = 0;
   readonly #deps: RoutingDeps;
   readonly #table: RoutingTable;
   readonly #replacements: ReplacementCache;
@@ -146,7 +148,10 @@ export class Routing implements CheckedTable {
     const outcome = this.#table.add(contact, this.#lastResponseAt);
     this.#cachedNetworkSize = undefined;
     this.#lostNodes.recordResponse(contact);
-    if (outcome.type === 'added') this.#deps.events.onAdded(contact);
+    if (outcome.type === 'added') {
+      this.changeCount++;
+      this.#deps.events.onAdded(contact);
+    }
     // A full bucket never evicts a live node. The new node waits until a check finds a dead one.
     if (outcome.type === 'full') this.#addToCaches(contact);
     else this.#removeFromCaches(contact);
@@ -339,6 +344,7 @@ export class Routing implements CheckedTable {
     const entry = this.#table.get(id);
     if (entry === undefined) return;
     this.#table.remove(entry.key);
+    this.changeCount++;
     this.#cachedNetworkSize = undefined;
     this.#deps.events.onRemoved(entry.contact);
     this.#tryToFillVacancy(entry.key);

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../../src/base/errors.js';
 import { SILENT } from '../../../../src/dht/entities/confirm/questions.js';
+import { Announcements } from '../../../../src/dht/entities/contacts/announcements.js';
 import type { HostCopy } from '../../../../src/dht/entities/contacts/copy.js';
 import { AskedHosts, answerAbout, hostedAt } from '../../../support/asked-hosts.js';
 import { encodedNodeOf } from '../../../support/contacts.js';
@@ -123,7 +124,10 @@ describe('HostChecks', () => {
     it('drops a denied copy, unless its host has announced it since', async () => {
       expect(await askLate(answerAbout())).to.deep.equal([]);
       const announce = ({ contacts }: AskedHosts) =>
-        contacts.replicas.storeAnnounced(thing, { from: encodedNodeOf('host'), isAddressProved: true });
+        new Announcements(contacts).storeAnnounced(thing, {
+          from: encodedNodeOf('host'),
+          isAddressProved: true,
+        });
       expect(await askLate(answerAbout(), announce)).to.have.length(1);
     });
   });

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { ArbiterFunction, ArbiterParts } from '../../../../src/base/contracts/arbiter.js';
 import { limits } from '../../../../src/base/limits.js';
 import { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
+import { Announcements } from '../../../../src/dht/entities/contacts/announcements.js';
 import { answerAbout, hostedAt } from '../../../support/asked-hosts.js';
 import { contactOf, encodedNodeOf } from '../../../support/contacts.js';
 import { expectCode } from '../../../support/expect-code.js';
@@ -274,7 +275,7 @@ describe('Finder', () => {
       it('counts the local replica', async () => {
         const finding = new Finding({ start: [1, 2] }, union);
         const held = EncodedContact.from(finding.thing({ data: ['a'] }));
-        finding.contacts.replicas.storeAnnounced(held, { from: encodedNodeOf('host') });
+        new Announcements(finding.contacts).storeAnnounced(held, { from: encodedNodeOf('host') });
         finding.holds.set(1, finding.thing({ data: ['b'] }));
         expect(await finding.find({ agree: 2 })).to.deep.equal(finding.thing({ data: ['a', 'b'] }));
       });

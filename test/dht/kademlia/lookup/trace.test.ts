@@ -45,7 +45,7 @@ describe('stepOf', () => {
 
   it('shows the found contact, and a distance of zero for the target itself', () => {
     const found = contactOf('target');
-    const step = stepOf({ type: 'answered', peer: peerAt(0), nodes, ms: 1 }, target, found);
+    const step = stepOf({ type: 'answered', peer: peerAt(0), nodes, ms: 1 }, target, { found });
     expect(step).to.include({ found, distanceBits: 0 });
   });
 });

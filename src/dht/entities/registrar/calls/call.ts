@@ -14,6 +14,7 @@ import type { Caller } from '../announce-queue.js';
 import type { Announcer } from '../announcer.js';
 import type { ContactBuilder } from '../contact-builder.js';
 import type { RegistrarDeps } from '../deps.js';
+import type { Lapses } from '../lapses.js';
 import type { Preflight } from '../preflight.js';
 import type { RelayedEntities } from '../relayed-entities.js';
 import type { SignedNames } from '../signed-names.js';
@@ -28,6 +29,7 @@ export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'rep
   readonly overlaps: Overlaps;
   readonly signedNames: SignedNames;
   readonly winners: Winners;
+  readonly lapses: Lapses;
   readonly preflight: Preflight;
   readonly builder: ContactBuilder;
   readonly announcer: Announcer;

@@ -24,7 +24,7 @@ export function endRegistration(
   condition: EndCondition,
   caller: Caller,
 ): boolean {
-  const { contacts, self, relayed, announcer, writes } = deps;
+  const { contacts, self, relayed, announcer, writes, lapses } = deps;
   const { id } = contact;
   const ourContact = contacts.registrations.get(id);
   // A grow-only set is never withdrawn. Its host only stops renewing it.
@@ -34,6 +34,7 @@ export function endRegistration(
   if (condition === 'unlessOutdated' && contacts.hasNewerVersion(contact)) return false;
   contacts.release(id, withdrawal);
   relayed.forget(id);
+  lapses.forget(id);
   announcer.withdraw(id, withdrawal, caller);
   writes.onUnregistered(id);
   return true;
@@ -41,12 +42,13 @@ export function endRegistration(
 
 /** For the name of another key. A withdrawal would also reach nodes beyond the holders, which would take our key for the owner's. */
 export function endWithoutWithdrawal(
-  { contacts, relayed, announcer, writes }: CallDeps,
+  { contacts, relayed, announcer, writes, lapses }: CallDeps,
   id: ContactId,
 ): void {
   const withdrawal = undefined;
   contacts.release(id, withdrawal);
   relayed.forget(id);
+  lapses.forget(id);
   announcer.withdraw(id, withdrawal, NO_CALLER);
   writes.dropUnsent(id);
 }
