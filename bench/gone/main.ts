@@ -9,7 +9,7 @@ import { meanOf } from '../../test/support/runs/stats.js';
 import { ID_OF_KEY, SimulatedGroup } from '../../test/support/simulated-group.js';
 import { type Build, buildsOf } from '../lib/builds.js';
 
-const PARTS = ['last', 'outages', 'costs'] as const;
+const PARTS = ['last', 'outages', 'costs', 'checks'] as const;
 const SIZES = [5, 30, 100];
 const NAMES = Array.from({ length: 20 }, (_, i) => `name-${i}`);
 const data = { url: 'http://10.0.0.7:8080' };
@@ -32,7 +32,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   const setting = { ...(await buildsOf(parameters.released)), seed: parameters.seed };
   const runs: Record<string, Run> = {};
   for (const part of parameters.parts)
-    runs[part] = { figures: await { last, outages, costs }[part](setting) };
+    runs[part] = { figures: await { last, outages, costs, checks }[part](setting) };
   printFigures(runs);
   record(parameters.json, { bench: 'gone', parameters, runs });
 }
@@ -165,4 +165,29 @@ async function costs({ now, released, seed }: Setting): Promise<Figure[]> {
       ? [{ name: 'over the released frames', value: idleFrames / before.idleFrames, unit: '', most: 1.05 }]
       : []),
   ];
+}
+
+/** With the default interval and timeout of 5 s each. The check begins to fail just after it has passed. */
+async function checks({ now: build, seed }: Setting): Promise<Figure[]> {
+  const failures = { fails: () => false, hangs: () => new Promise(() => {}) };
+  const figures: Figure[] = [];
+  for (const [how, failure] of Object.entries(failures))
+    await withHost({ build, seed, size: 30 }, async (group, host, others) => {
+      const { services } = await build.joinCluster(host);
+      const members = await Promise.all(others.map((node) => build.joinCluster(node)));
+      await group.runtime.sleep(30_000);
+      let failsAt = Number.POSITIVE_INFINITY;
+      let passes = 0;
+      const check = () => {
+        if (++passes === 3) failsAt = group.runtime.now();
+        return passes <= 3 || failure();
+      };
+      await services.register('web', { data, check });
+      await group.runtime.sleep(11_000);
+      const isListed = () => members.some((member) => member.services.find('web').length > 0);
+      for (let i = 0; i < 1_000 && isListed(); i++) await group.runtime.sleep(20);
+      const value = (group.runtime.now() - failsAt) / 1_000;
+      figures.push({ name: `out of 30 lists after its check ${how}`, value, unit: 's', most: 11 });
+    });
+  return figures;
 }

@@ -36,7 +36,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
         most: MAX_FACTOR[growth],
       },
     ];
-    if (released)
+    if (released && !work.isNew)
       figures.push({ name: 'the larger size, released', value: await costOf(released, 10 * size), unit });
     runs[part] = { figures };
   }
@@ -49,7 +49,7 @@ async function measure(work: Work, build: Build, size: number, seed: number): Pr
   const options = { build, ...ID_OF_KEY, ...(work.hasSets && build.gSet({ path: 'done' })) };
   await new SimulatedGroup(seed, options).run(async (group) => {
     await group.startMany(work.nodes);
-    cost = await work.costOf(group, size);
+    cost = await work.costOf(group, size, build);
   });
   return cost;
 }

@@ -3,6 +3,7 @@
 import type { Disgover } from '../../src/index.js';
 import { recordWatch } from '../../test/support/record-watch.js';
 import type { SimulatedGroup } from '../../test/support/simulated-group.js';
+import type { Build } from '../lib/builds.js';
 
 export interface Work {
   readonly title: (size: number) => string;
@@ -11,7 +12,9 @@ export interface Work {
   readonly unit: string;
   readonly growth: 'flat' | 'linear';
   readonly hasSets?: boolean;
-  costOf(group: SimulatedGroup, size: number): Promise<number>;
+  /** 0.9.0 lacks the feature. */
+  readonly isNew?: boolean;
+  costOf(group: SimulatedGroup, size: number, build: Build): Promise<number>;
 }
 
 const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `name-${i}`);
@@ -33,6 +36,8 @@ async function increaseOf(counter: () => number, work: () => Promise<unknown>): 
 
 const framesOf = (group: SimulatedGroup, work: () => Promise<unknown>) =>
   increaseOf(() => group.network.counts.frames, work);
+
+const cpuMs = () => Object.values(process.cpuUsage()).reduce((sum, us) => sum + us / 1_000, 0);
 
 export const WORKS = {
   jobs: {
@@ -83,7 +88,6 @@ export const WORKS = {
       await registerAll(group.get('node-0'), namesOf(size));
       for (const name of namesOf(size)) recordWatch(group, group.get('node-1'), name);
       await group.runtime.sleep(60_000);
-      const cpuMs = () => Object.values(process.cpuUsage()).reduce((sum, us) => sum + us / 1_000, 0);
       return (100 * (await increaseOf(cpuMs, () => group.runtime.sleep(120_000)))) / 120_000;
     },
   },
@@ -124,6 +128,60 @@ export const WORKS = {
       await group.runtime.sleep(10_000);
       const findAll = () => Promise.all(namesOf(size).map((name) => reader.find({ name }, { alive: true })));
       return (await framesOf(group, findAll)) / size;
+    },
+  },
+  dead: {
+    title: (size) => `finds of the ${size} names of a host without power`,
+    nodes: 30,
+    size: 100,
+    unit: 'frames each',
+    growth: 'flat',
+    async costOf(group, size) {
+      await registerAll(group.get('node-1'), namesOf(size));
+      await group.runtime.sleep(40_000);
+      group.kill('node-1', { silent: true });
+      const findAll = () => Promise.all(namesOf(size).map((name) => group.get('node-2').find({ name })));
+      await findAll();
+      await group.runtime.sleep(60_000);
+      return (await framesOf(group, findAll)) / size;
+    },
+  },
+  return: {
+    title: (size) => `a host returns after its ${size} names have expired`,
+    nodes: 5,
+    size: 500,
+    unit: 'frames',
+    growth: 'linear',
+    async costOf(group, size) {
+      const host = group.get('node-1');
+      await Promise.all(namesOf(size).map((name) => host.register({ name }, { ttlMs: 600_000 })));
+      const heal = group.cutOff(host);
+      await group.runtime.sleep(700_000);
+      heal();
+      return framesOf(group, () => group.runtime.sleep(120_000));
+    },
+  },
+  checks: {
+    title: (size) => `${size} checked instances begin, fail, pass and end`,
+    nodes: 5,
+    size: 500,
+    unit: 'ms of CPU',
+    growth: 'linear',
+    isNew: true,
+    async costOf(group, size, { joinCluster }) {
+      const [{ services }] = await Promise.all([
+        joinCluster(group.get('node-0')),
+        ...group.all.slice(1).map((node) => joinCluster(node)),
+      ]);
+      let passes = true;
+      return increaseOf(cpuMs, async () => {
+        await Promise.all(
+          namesOf(size).map((data) => services.register('web', { data, check: () => passes })),
+        );
+        for (passes of [false, true]) await group.runtime.sleep(10_000);
+        await services.unregister('web');
+        await group.runtime.sleep(10_000);
+      });
     },
   },
 } as const satisfies Record<string, Work>;

@@ -13,7 +13,11 @@ export function inNetwork(inner: Transport, network: unknown): Transport {
     const expected = 'a name of up to 16 lowercase letters, digits and hyphens';
     throw new OptionError('network', 'BAD_OPTION', `${inner.name}: network must be ${expected}`);
   }
-  const name = `${inner.name}+${network}`;
+  return renamed(inner, `${inner.name}+${network}`);
+}
+
+/** The same links, at addresses of the type `name`. */
+export function renamed(inner: Transport, name: string): Transport {
   const toInner = (info: TransportInfo) => ({ ...info, type: inner.name });
   const toOuter = (info: TransportInfo) => ({ ...info, type: name });
   const named = (link: Link): Link => {

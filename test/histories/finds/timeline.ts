@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import { type Contact, type Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
+import { renamed } from '../../../transports/sockets/in-network.js';
 import type { HostProcess } from '../../support/host-process.js';
 import { canDial } from '../../support/mixed-nodes.js';
-import { renamed } from '../../support/renamed.js';
 import { positionOf } from '../owners/facts.js';
 import type { Scene } from '../scene.js';
 import type { Build } from './build.js';

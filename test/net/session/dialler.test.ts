@@ -9,9 +9,9 @@ import type { Dialled, Session } from '../../../src/net/session/session.js';
 import { SimulatedNetwork } from '../../../src/testing/network.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { memory } from '../../../transports/memory/index.js';
+import { renamed } from '../../../transports/sockets/in-network.js';
 import { encodedOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
-import { renamed } from '../../support/renamed.js';
 import { guarded } from '../../support/spying-transport.js';
 
 /** Two networks, `red` and `blue`, of one clock; we are the host `us` on both, and others are as the test says. */

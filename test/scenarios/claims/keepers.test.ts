@@ -4,9 +4,9 @@ import { inspect } from 'node:util';
 import { expect } from 'chai';
 import { actors } from '../../../src/actors/index.js';
 import type { Disgover, DisgoverOptions } from '../../../src/index.js';
+import { renamed } from '../../../transports/sockets/in-network.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { claimAt } from '../../support/owners.js';
-import { renamed } from '../../support/renamed.js';
 import { addressOf, KEEPER_HOSTS, SimulatedGroup, WITH_KEEPERS } from '../../support/simulated-group.js';
 import { unattested } from '../../support/unattested.js';
 

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Disgover } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { renamed } from '../../support/renamed.js';
+import { renamed } from '../../../transports/sockets/in-network.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
 const PORTS = { red: 1, blue: 2 };

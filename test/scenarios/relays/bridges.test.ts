@@ -7,8 +7,8 @@ import { decode } from '../../../src/base/wire/decode.js';
 import type { Disgover, LookupTrace, Transport } from '../../../src/index.js';
 import { tapped } from '../../../src/testing/hops/engine/tapped-transport.js';
 import { memory } from '../../../transports/memory/index.js';
+import { renamed } from '../../../transports/sockets/in-network.js';
 import { idOf } from '../../support/ids.js';
-import { renamed } from '../../support/renamed.js';
 import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 

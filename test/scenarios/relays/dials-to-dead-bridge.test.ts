@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Transport } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { renamed } from '../../support/renamed.js';
+import { renamed } from '../../../transports/sockets/in-network.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 

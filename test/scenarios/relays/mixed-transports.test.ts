@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
+import { renamed } from '../../../transports/sockets/in-network.js';
 import {
   canDial,
   findAll,
@@ -11,7 +12,6 @@ import {
   registerAll,
   startMixed,
 } from '../../support/mixed-nodes.js';
-import { renamed } from '../../support/renamed.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 import { sized } from '../../support/size.js';
 

@@ -4,7 +4,7 @@
 import { promiseHooks } from 'node:v8';
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
-import { renamed } from '../../support/renamed.js';
+import { renamed } from '../../../transports/sockets/in-network.js';
 import { inSettledGroup, ROUND_TRIP_MS, SILENCE_MS } from '../../support/settled-group.js';
 import { SimulatedGroup } from '../../support/simulated-group.js';
 
