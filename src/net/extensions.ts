@@ -273,6 +273,7 @@ function roomBeside(message: Carrier): number {
       let room = limits.frameBytes - 2 * limits.envelopeBytes - (exact?.contact.bytes.length ?? 0);
       for (const { bytes } of contacts) room -= bytes.length + 2;
       for (const { bytes } of conflicts) room -= bytes.length + 2;
+      for (const { bytes } of message.gateways ?? []) room -= bytes.length + 2;
       const own = (copy ? limits.envelopeBytes + limits.idBytes : 0) + 2 * (declined?.length ?? 0);
       return Math.max(0, Math.min(room, limits.partsBytes) - own);
     }

@@ -19,7 +19,7 @@ type Node = Cluster['node'];
 /** A cluster, a plain node, or the client of an agent. */
 export type Directory = Cluster | Node | AgentClient;
 
-type HostTest = (contact: Contact) => boolean;
+type HostTest = (contact: Contact, hosts: readonly string[]) => boolean;
 
 export interface Source {
   /** `fresh`: all known endpoints have failed, so a cached entity may have moved. `last`: the last result. */
@@ -30,6 +30,8 @@ export interface Source {
   mayBeCutOff?(): boolean;
   /** Returns a test of whether a contact's host is declared dead. */
   deadHosts?(): HostTest | Promise<HostTest>;
+  /** The members that host a listed contact, if its address does not tell. */
+  hostsOf?(contact: Contact): readonly string[];
   /** How long a result is used. */
   readonly maxAgeMs: number;
   /** A fresh lookup asks the hosts. A silent one delays it, and then it may find another, so calls wait. */
@@ -102,6 +104,8 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
     mayBeCutOff: () =>
       cluster.node.state === 'isolated' && cluster.members().some(({ state }) => state === 'dead'),
     deadHosts: () => deadHostsAmong(cluster.members()),
+    // A client-only member has the addresses of its relays.
+    hostsOf: ({ id, transport }) => (Array.isArray(transport) ? cluster.hosts(id) : []),
     maxAgeMs: MAX_AGE_MS,
     version: (name, [first]) =>
       first?.contact.service === name ? services.number(name) : cluster.changes.last,
@@ -110,10 +114,15 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
 
 function deadHostsAmong(members: readonly Member[]): HostTest {
   const placesOf = (some: typeof members) => new Set(some.map(placeOf));
-  const dead = placesOf(members.filter(({ state }) => state === 'dead'));
+  const deadMembers = members.filter(({ state }) => state === 'dead');
+  const dead = placesOf(deadMembers);
+  const deadIds = new Set<string>(deadMembers.map(({ id }) => id));
   // A restarted member may have the address of a dead one.
   const others = placesOf(members.filter(({ state }) => state === 'alive' || state === 'suspect'));
-  return (contact) => dead.has(placeOf(contact)) && !others.has(placeOf(contact));
+  return (contact, hosts) =>
+    hosts.length > 0
+      ? hosts.every((id) => deadIds.has(id))
+      : dead.has(placeOf(contact)) && !others.has(placeOf(contact));
 }
 
 const placeOf = ({ transport }: { readonly transport?: unknown }) =>

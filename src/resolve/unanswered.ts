@@ -11,20 +11,20 @@ export interface Abandonable {
 const CHECK_MS = 500;
 
 export class Unanswered {
-  readonly #source: Pick<Source, 'deadHosts'>;
+  readonly #source: Pick<Source, 'deadHosts' | 'hostsOf'>;
   readonly #runtime: Runtime;
   // Bounded by the application's requests.
-  readonly #requests = new Map<Abandonable, Endpoint>();
+  readonly #requests = new Map<Abandonable, readonly [Endpoint, hosts: readonly string[]]>();
   #timer: Timer | undefined;
 
-  constructor(source: Pick<Source, 'deadHosts'>, runtime: Runtime) {
+  constructor(source: Pick<Source, 'deadHosts' | 'hostsOf'>, runtime: Runtime) {
     this.#source = source;
     this.#runtime = runtime;
   }
 
   add(request: Abandonable, endpoint: Endpoint): void {
     if (this.#source.deadHosts === undefined) return;
-    this.#requests.set(request, endpoint);
+    this.#requests.set(request, [endpoint, this.#source.hostsOf?.(endpoint.contact) ?? []]);
     if (this.#timer === undefined) this.#checkLater();
   }
 
@@ -40,8 +40,8 @@ export class Unanswered {
     const isDead = await Promise.resolve(this.#source.deadHosts?.()).catch(() => undefined);
     if (this.#timer !== timer) return;
     this.#checkLater();
-    for (const [request, endpoint] of [...this.#requests])
-      if (isDead?.(endpoint.contact)) request.abandon(hostDownError(endpoint));
+    for (const [request, [endpoint, hosts]] of [...this.#requests])
+      if (isDead?.(endpoint.contact, hosts)) request.abandon(hostDownError(endpoint));
   }
 
   #checkLater(): void {

@@ -5,7 +5,7 @@ import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluste
 import type { MemberState } from '../../src/cluster/members/state.js';
 import type { VirtualRuntime } from '../../src/testing/index.js';
 import { idOf } from './ids.js';
-import { SimulatedGroup } from './simulated-group.js';
+import { SimulatedGroup, type StartOptions } from './simulated-group.js';
 
 export class Clusters {
   readonly group: SimulatedGroup;
@@ -18,8 +18,13 @@ export class Clusters {
   }
 
   /** Starts a node at the host `name`, which joins. `seeds`: names of hosts. */
-  async join(name: string, seeds: readonly string[] = [], options: ClusterOptions = {}): Promise<Cluster> {
-    const cluster = await joinCluster(await this.group.start(name, seeds), options);
+  async join(
+    name: string,
+    seeds: readonly string[] = [],
+    options: ClusterOptions = {},
+    ofNode?: StartOptions,
+  ): Promise<Cluster> {
+    const cluster = await joinCluster(await this.group.start(name, seeds, ofNode), options);
     this.#clusters.set(name, cluster);
     return cluster;
   }

@@ -64,6 +64,7 @@ export class Finding extends LookupNetwork {
         reachesMajority: async () => false,
       },
       handoff: { awaitPendingCopies: () => undefined },
+      bridges: { localNetworks: [] },
       outOfReach: { isDivided: false, hasNodes: async () => false },
       roundTrip: { isLocal: false, deadlineMs: 500 },
       notices: { notifyLoser: async (loser) => void this.told.push(loser) },

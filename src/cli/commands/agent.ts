@@ -111,7 +111,7 @@ async function run(
       ...(isGuest && { state: 'guest' }),
     };
     output.result(ready, ({ id, listen, http, dns }) => [
-      `agent ${id} listens: others join with --seed ${listen}`,
+      `agent ${id} listens: others join with --seed ${listen.replaceAll(', ', ' or ')}`,
       `HTTP: ${http}`,
       ...(dns === undefined ? [] : [`DNS: ${dns}`]),
       ...(alive > 1 && !isSecond ? [`joined: ${alive} members`] : []),

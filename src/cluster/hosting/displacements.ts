@@ -99,11 +99,11 @@ export class Displacements {
 
   #announce(own: EncodedContact, rival: EncodedContact): void {
     const { versions } = this.#deps.host;
+    // The application has made no call, so the registration keeps its place among the others.
+    if (!this.#deps.isSigned(own.id)) return versions.announce(own.id, () => {});
     try {
       // Holders and members reject a signed contact as a replay once they have seen a later one.
-      const next = this.#deps.isSigned(own.id)
-        ? (versions.next(own.contact, rival.contact) as EncodedContact)
-        : own;
+      const next = versions.next(own.contact, rival.contact) as EncodedContact;
       next.lifetimeSeconds = own.lifetimeSeconds;
       versions.publish(next);
     } catch {

@@ -181,6 +181,26 @@ describe('a client whose seeds have all restarted with new keys while it was cut
 });
 
 describe('a holder that was paused', () => {
+  for (const size of [3, 5])
+    it(`does not bring back a host that the others have given up, among ${size} nodes`, () =>
+      new SimulatedGroup().run(async (group) => {
+        await group.startMany(size);
+        await group.get('node-1').register({ id, data: 1 });
+        const resume = group.pause('node-2');
+        group.kill('node-1', { silent: true });
+        const found: unknown[] = [];
+        for (let second = 0; second < 150; second++) {
+          if (second === 100) resume();
+          const contact = await group
+            .get('node-0')
+            .find(id)
+            .catch(() => undefined);
+          if (second >= 100) found.push(contact);
+          await group.runtime.sleep(1_000);
+        }
+        expect(found.filter(Boolean)).to.deep.equal([]);
+      }));
+
   it('does not take an announce that has waited for it for a sign of life', () =>
     withFewHolders({}, async (nodes) => {
       const { runtime } = nodes;

@@ -1,6 +1,7 @@
 // Local networks whose nodes reach the rest of the group only through a gateway.
 
 import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.js';
 import type { Disgover } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { inNetwork } from '../../../transports/sockets/in-network.js';
@@ -9,13 +10,21 @@ import { SimulatedGroup } from '../../support/simulated-group.js';
 const NAMES = Array.from({ length: 20 }, (_, i) => i);
 const OUTER_NODES = 40;
 
-async function startSite(group: SimulatedGroup, site: string) {
-  const local = (host: string) => inNetwork(memory({ network: group.network, host, port: 2 }), site);
+const localOf = ({ network }: SimulatedGroup, site: string, host: string) =>
+  inNetwork(memory({ network, host, port: 2 }), site);
+
+function startGateway(group: SimulatedGroup, site: string) {
   const host = `gateway-${site}`;
-  const gateway = await group.start(host, ['node-0'], { transport: [group.transportOf(host), local(host)] });
+  return group.start(host, ['node-0'], { transport: [group.transportOf(host), localOf(group, site, host)] });
+}
+
+async function startSite(group: SimulatedGroup, site: string) {
+  const gateway = await startGateway(group, site);
   const inner: Disgover[] = [];
   for (const name of [0, 1, 2].map((i) => `${site}-${i}`))
-    inner.push(await group.start(name, [], { transport: local(name), seeds: [gateway.contact] }));
+    inner.push(
+      await group.start(name, [], { transport: localOf(group, site, name), seeds: [gateway.contact] }),
+    );
   return inner;
 }
 
@@ -48,6 +57,73 @@ describe('nodes behind a gateway @slow', () => {
         }).to.deep.equal({ outwards: ['found'], inwards: ['found'], across: ['found'] });
         expect(await south[0]?.find({ name: 'unknown' })).to.equal(undefined);
       }));
+
+  it('move names to the outside, and from there', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(100);
+      const outer = group.all;
+      const inner = await startSite(group, 'north');
+      await group.runtime.sleep(10_000);
+      for (const [label, from, to] of [
+        ['out', inner, outer],
+        ['in', outer, inner],
+      ] as const) {
+        for (const i of NAMES)
+          for (const data of ['x', 'y']) await from.at(-1)?.register({ name: `${label} ${i}`, data });
+        expect(await outcomesOf(label, to.slice(0, -1), outer.slice(30))).to.deep.equal(['found']);
+      }
+    }));
+
+  it('are not taken for absent in the minute after their gateway is killed, although another gateway responds', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(OUTER_NODES);
+      const outer = group.all;
+      await outcomesOf('a', await startSite(group, 'north'), outer);
+      await startSite(group, 'south');
+      await group.runtime.sleep(20_000);
+      group.kill('gateway-north');
+      const read = () =>
+        group
+          .get('node-30')
+          .find({ name: 'a 0' })
+          .catch(({ code }) => code);
+      for (let i = 0; i < 5; i++) {
+        expect(await read()).to.equal('ERR_LOOKUP_TIMEOUT');
+        await group.runtime.sleep(10_000);
+      }
+      for (let i = 0; i < 15; i++) await group.runtime.sleep(10_000).then(read);
+      expect(await read()).to.equal(undefined);
+    }));
+
+  it('are not taken for absent while their gateway restarts', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(OUTER_NODES);
+      const outer = group.all;
+      await outcomesOf('a', await startSite(group, 'north'), outer);
+      await group.runtime.sleep(60_000);
+      group.kill('gateway-north');
+      const reads = NAMES.map(async (i) => {
+        await group.runtime.sleep(1_000 * i);
+        return outer[i]?.find({ name: `a ${i}` }).catch(() => 'rejected');
+      });
+      await group.runtime.sleep(3_000);
+      await startGateway(group, 'north');
+      expect(await Promise.all(reads)).not.to.include(undefined);
+      expect(await reads.at(-1)).to.include({ data: 'found' });
+    }));
+
+  it('leave their additions to a set behind when the whole site fails seconds later', () =>
+    new SimulatedGroup(1, gSet({ path: 'workers' })).run(async (group) => {
+      await group.startMany(OUTER_NODES);
+      const inner = await startSite(group, 'north');
+      await group.runtime.sleep(10_000);
+      await Promise.all(NAMES.map((i) => inner[0]?.register({ name: `set ${i}`, data: { workers: ['a'] } })));
+      await group.runtime.sleep(30_000);
+      for (const host of [...inner, 'gateway-north']) group.kill(host);
+      await group.runtime.sleep(1_000);
+      for (const i of NAMES)
+        expect((await group.any().find({ name: `set ${i}` }))?.data).to.deep.equal({ workers: ['a'] });
+    }));
 
   it('say that they cannot reach their holders if their network has no name, until they can', () =>
     new SimulatedGroup().run(async (group) => {

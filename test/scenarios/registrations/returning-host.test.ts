@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { byRank } from '../../../arbiters/vector-clock.js';
 import type { Disgover } from '../../../src/index.js';
+import { Clusters } from '../../support/clusters.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
 
 const name = 'db';
@@ -83,6 +84,21 @@ describe('a host that returns after its contact has expired', () => {
       await update(old);
     };
     expect((await afterReturn({ before, during: async () => {} })).found.at(-1)).to.equal('old 2');
+  });
+
+  it('does so in a cluster too', async () => {
+    const clusters = new Clusters();
+    await clusters.group.run(async (group) => {
+      await clusters.joinMany(4);
+      await succeed(group.get('node-1'));
+      await update(group.get('node-2'));
+      await group.runtime.sleep(10_000);
+      const resume = group.pause('node-2');
+      await group.runtime.sleep(60_000);
+      resume();
+      await group.runtime.sleep(30_000);
+      expect((await group.get('node-0').find({ name }))?.data).to.equal('old 2');
+    });
   });
 
   it('wins again with a version that the application has set', async () => {

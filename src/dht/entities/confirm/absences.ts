@@ -96,8 +96,8 @@ export class Absences {
       const pauseMs = this.#pauseMsOf(absence);
       const dueAt = now() + pauseMs;
       await alarms.sleep(pauseMs);
-      // While this process was paused, the host may have run.
-      if (now() > dueAt + times.redeliveryMs) break;
+      // While this process was paused, the host may have run. The next check decides about one that was given up before.
+      if (now() > dueAt + times.redeliveryMs && !isFinal(absence)) break;
       const isDecisive = !isFinal(absence) && now() >= absence.since + times.silentNodeMs;
       if (isOpen() && (isDecisive || now() - absence.lastFailedAt >= pauseMs / 2)) await ask(absence.copy);
     }

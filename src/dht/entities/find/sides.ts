@@ -66,6 +66,15 @@ export class Sides implements BridgeNeed {
     this.#hasUnsearchedNodes = this.#mayAskBridges;
   }
 
+  /** Records that each of these transports must be searched, so that one site's gateway does not answer for another's. */
+  recordNetworks(types: readonly string[]): void {
+    for (const type of types) {
+      if (this.#isSearched.has(type)) continue;
+      this.#isSearched.set(type, false);
+      this.recordOtherSide();
+    }
+  }
+
   /** Notes whether a response reveals nodes on another transport, or completes the search of them. */
   recordStep(step: QueryStep): void {
     if (step.isOnBehalf) {
@@ -77,7 +86,6 @@ export class Sides implements BridgeNeed {
       if (!hasSearched) this.#mayCacheMiss = false;
       return;
     }
-    const knowsNodesWeCannotDial = step.type === 'answered' && step.nodes.knowsOutOfReach;
-    if (knowsNodesWeCannotDial) this.recordOtherSide();
+    if (step.type === 'answered' && step.nodes.knowsOutOfReach) this.recordOtherSide();
   }
 }

@@ -1,7 +1,6 @@
 // Pings the host of a contact: directly, or through its relays if the host cannot be dialled.
 
 import { DisgoverError, Refusal } from '../../../base/errors.js';
-import { provesExit } from '../../../base/evidence.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import { withResolvers } from '../../../base/runtime/with-resolvers.js';
@@ -52,7 +51,7 @@ export function askHost<Result>(
 
 /**
  * Pings a host through its relays, and resolves to the host's first response. If relays respond but none gets an answer from
- * the host, the result has only `heardMs`: for how long every running relay has been without it.
+ * the host, the result has only `heardMs`: for how long every responding relay has been without it.
  * @throws the same errors as `askHost`. If all relays fail, the last failure is thrown.
  */
 export async function askRelays(
@@ -74,7 +73,6 @@ export async function askRelays(
       heardMs = Math.min(heardMs, answer.heardMs ?? 0);
     } catch (error) {
       if (signal?.aborted || isClosedError(error)) hostAnswer.reject(error);
-      if (!provesExit(error)) heardMs = 0;
       lastError = error;
     }
   };

@@ -2,7 +2,7 @@
 // runs finds for nodes that have fewer transports.
 
 import type { Runtime } from '../../../base/contracts/runtime.js';
-import { Refusal } from '../../../base/errors.js';
+import { DisgoverError, Refusal } from '../../../base/errors.js';
 import { utf8 } from '../../../base/id/bytes.js';
 import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
@@ -19,6 +19,7 @@ import { isHostCopy } from '../../entities/contacts/copy.js';
 import type { NodeDeps } from '../../entities/deps.js';
 import type { RelayHooks } from '../../entities/hooks.js';
 import { announceFor, withdraw } from '../../entities/registrar/publish/announce.js';
+import { networksOf } from '../../kademlia/bridges/bridges.js';
 import { times } from '../../times.js';
 import { FindsForOthers } from './finds-for-others.js';
 import { Forwarder } from './forwarder.js';
@@ -50,7 +51,13 @@ export class RelayService implements RelayHooks {
     this.#runtime = runtime;
     const replicasOf = (id: ContactId) => deps.contacts.held.copiesOf(id).filter(isHostCopy);
     this.hosts = new RelayedHosts(self.contact.id, () => runtime.now(), deps.options.maxSessions, replicasOf);
-    this.finds = new FindsForOthers((...find) => findForOtherNode(deps, ...find));
+    const startedAt = runtime.now();
+    this.finds = new FindsForOthers(async (...find) => {
+      const found = await findForOtherNode(deps, ...find);
+      if (found === undefined && runtime.now() - startedAt < times.restartGraceMs && lacksInnerPeers(deps))
+        throw new DisgoverError('BUSY', 'the nodes of the local network may not have reconnected yet');
+      return found;
+    });
     this.#forwarder = new Forwarder({
       now: () => runtime.now(),
       alarms,
@@ -166,6 +173,13 @@ export class RelayService implements RelayHooks {
     const isSilent = !(answer instanceof Refusal) && answer?.contact === undefined;
     if (isSilent && session.endedBy === undefined) this.hosts.add(contact, session);
   }
+}
+
+/** Whether this node is a gateway, and knows nobody in its local network. */
+function lacksInnerPeers({ self, routing }: RelayServiceDeps): boolean {
+  const networks = networksOf(self.contact);
+  const outerTransports = [...self.transportNames].filter((type) => !networks.includes(type));
+  return networks.length > 0 && !routing.hasNodeOutside(new Set(outerTransports));
 }
 
 /** Runs a find that another node has requested, and converts the result to its form in a response. */

@@ -1,9 +1,12 @@
 // Bridges are recently met nodes with a transport that we lack. They can look up what we cannot reach. They
 // are kept apart from the routing table, which may have no room for them in a large network.
 //
-// A gateway is a bridge to a named local network, and may be the only one. Most outer nodes have never met it. But the holders
-// of each inner name have, because every announce of an inner host makes the gateway look there for conflicts. So a node that
-// lacks a contact names the gateways that it has met.
+// A gateway is a bridge to a named local network, and may be the only one, so most outer nodes would never meet it. Each
+// response about an id therefore names the gateways that its sender has met, and the asker takes them for bridges. The holders of an
+// inner name have met its gateway, because each announce of an inner host makes the gateway look there for conflicts.
+//
+// Invariant: a node names only gateways that have responded to itself, and checks those that have not done so lately. So the
+// news of a gateway that has gone does not circulate.
 
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -14,18 +17,29 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { isBridging, isDialableWith, type Reach } from '../../../base/wire/reach.js';
 import { partsOfType } from '../../seed.js';
 
-/** They take the place of the furthest nodes in a response. */
-const MAX_GATEWAYS_NAMED = 8;
+/** A gateway that is named after this long without a response gets a PING. */
+const GATEWAY_CHECK_MS = 30_000;
+/** How long a local network still counts after its gateway has failed. */
+const LOST_NETWORK_MS = 60_000;
+
+export interface BridgesDeps {
+  readonly ownTransports: Reach;
+  readonly now: () => number;
+  /** Whether the node may be asked, and has not failed just now. */
+  readonly isEligible: (node: EncodedContact) => boolean;
+  readonly ping: (node: EncodedContact) => Promise<unknown>;
+}
 
 export class Bridges {
-  readonly #ownTransports: Reach;
+  readonly #deps: BridgesDeps;
   readonly #bridgesById = new LatestMap<ContactId, EncodedContact>(limits.bridges);
-  readonly #metAt = new WeakMap<EncodedContact, number>();
-  readonly #now: () => number;
+  /** When each bridge has last responded, or was last sent a check. A gateway that we have only heard of has no entry. */
+  readonly #checkedAt = new WeakMap<EncodedContact, number>();
+  /** For the transport of each local network whose gateway has failed, the time until which it still counts. */
+  readonly #lostNetworks = new LatestMap<string, number>(limits.bridges);
 
-  constructor(ownTransports: Reach, now: () => number) {
-    this.#ownTransports = ownTransports;
-    this.#now = now;
+  constructor(deps: BridgesDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -46,29 +60,62 @@ export class Bridges {
     return [...bridges, ...otherNodes.filter(({ id }) => !this.#bridgesById.has(id))];
   }
 
+  /** The transports of the local networks that a find must search through gateways. */
+  get localNetworks(): readonly string[] {
+    if (this.size + this.#lostNetworks.size === 0) return [];
+    const now = this.#deps.now();
+    const lost = [...this.#lostNetworks].flatMap(([type, until]) => (now < until ? type : []));
+    return [...this.contacts.flatMap(networksOf), ...lost].filter(
+      (type) => !this.#deps.ownTransports.has(type),
+    );
+  }
+
   /** The gateways to name to a node with the transports in `reach`, one for each network. */
   gatewaysFor(reach: Reach): readonly EncodedContact[] {
     if (this.size === 0) return [];
-    const metSince = this.#now() - limits.registrationMs;
     const isUsable = (bridge: EncodedContact) =>
-      (this.#metAt.get(bridge) as number) > metSince && isDialableWith(reach, bridge) && isGateway(bridge);
-    return bridgesBeyond(reach, this.contacts.filter(isUsable)).slice(0, MAX_GATEWAYS_NAMED);
+      this.#checkedAt.has(bridge) &&
+      isDialableWith(reach, bridge) &&
+      networksOf(bridge).some((type) => !reach.has(type));
+    const gateways = bridgesBeyond(reach, this.contacts.filter(isUsable)).slice(0, limits.gatewaysInReply);
+    for (const gateway of gateways) this.#checkIfDue(gateway);
+    return gateways;
+  }
+
+  #checkIfDue(gateway: EncodedContact): void {
+    const now = this.#deps.now();
+    if (now - (this.#checkedAt.get(gateway) as number) < GATEWAY_CHECK_MS) return;
+    this.#checkedAt.set(gateway, now);
+    this.#deps.ping(gateway).catch(() => this.recordFailure(gateway.id));
+  }
+
+  /** Takes the gateways that a response names. */
+  recordNamed(gateways: readonly EncodedContact[]): void {
+    const { ownTransports, isEligible } = this.#deps;
+    for (const gateway of gateways) {
+      const isNew = !this.#bridgesById.has(gateway.id) && isEligible(gateway);
+      if (isNew && isBridging(ownTransports, gateway)) this.#bridgesById.set(gateway.id, gateway);
+    }
   }
 
   /** Called when a node responds at its address. Keeps the node only if it has a transport that we lack. */
   recordResponse(contact: EncodedContact): void {
-    if (!isBridging(this.#ownTransports, contact)) return void this.#bridgesById.delete(contact.id);
+    if (!isBridging(this.#deps.ownTransports, contact)) return void this.#bridgesById.delete(contact.id);
     this.#bridgesById.set(contact.id, contact);
-    this.#metAt.set(contact, this.#now());
+    this.#checkedAt.set(contact, this.#deps.now());
   }
 
   recordFailure(id: ContactId): void {
+    const bridge = this.#bridgesById.get(id);
+    for (const type of bridge ? networksOf(bridge) : [])
+      this.#lostNetworks.set(type, this.#deps.now() + LOST_NETWORK_MS);
     this.#bridgesById.delete(id);
   }
 }
 
-export function isGateway({ addresses }: EncodedContact): boolean {
-  return addresses.length > 1 && addresses.some(({ type }) => partsOfType(type).network !== undefined);
+/** The node's transports that belong to named networks. */
+export function networksOf({ addresses }: EncodedContact): string[] {
+  return addresses.flatMap(({ type }) => (partsOfType(type).network === undefined ? [] : type));
 }
 
 /** The first of the bridges for each transport that is not in `reach`. */

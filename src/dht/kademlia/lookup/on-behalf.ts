@@ -15,7 +15,7 @@ import type { Nodes } from '../../../base/wire/messages.js';
 import { isBridging } from '../../../base/wire/reach.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import type { OwnNode } from '../../own-node.js';
-import { type Bridges, bridgesBeyond, isGateway } from '../bridges/bridges.js';
+import { type Bridges, bridgesBeyond } from '../bridges/bridges.js';
 import type { LookupEnd } from './lookup.js';
 import { LookupPeer } from './lookup-peer.js';
 import type { DriverDeps, QueryStep, Visit } from './run-lookup.js';
@@ -120,11 +120,10 @@ export class OnBehalf {
     return this.#bridgesBeyond(this.#reachedBridges).length === 0;
   }
 
-  /** One bridge for each transport that neither we nor these nodes have, such as the gateway of another site. */
+  /** One known bridge for each transport that neither we nor these nodes have, such as the gateway of another site. */
   #bridgesBeyond(nodes: readonly EncodedContact[]): readonly EncodedContact[] {
     const types = nodes.flatMap(({ addresses }) => addresses.map(({ type }) => type));
-    const candidates = [...this.#deps.bridges.contacts, ...this.#listedBridges().filter(isGateway)];
-    return bridgesBeyond([...this.#deps.self.transportNames, ...types], candidates);
+    return bridgesBeyond([...this.#deps.self.transportNames, ...types], this.#deps.bridges.contacts);
   }
 
   /** Whether the node has a transport that we lack, so that it can search there for us. */
@@ -148,10 +147,7 @@ export class OnBehalf {
   /** The bridges that this node met earlier or, if there are none, those listed in the lookup's responses. */
   #fallbackBridges(): readonly EncodedContact[] {
     const knownBridges = this.#deps.bridges.contacts;
-    return knownBridges.length > 0 ? knownBridges : this.#listedBridges();
-  }
-
-  #listedBridges(): readonly EncodedContact[] {
+    if (knownBridges.length > 0) return knownBridges;
     return this.#listedNodes.flat().filter((node) => this.#isBridge(node) && this.#driver.isEligible(node));
   }
 

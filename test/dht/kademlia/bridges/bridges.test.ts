@@ -6,7 +6,13 @@ import { idOf } from '../../../support/ids.js';
 
 const nodeOf = (name: string, ...types: readonly string[]) =>
   encodedOf(name, { transport: types.map((type) => ({ type, host: name, port: 1 })) });
-const bridges = () => new Bridges(new Set(['tcp']), () => 0);
+const bridges = () =>
+  new Bridges({
+    ownTransports: new Set(['tcp']),
+    now: () => 0,
+    isEligible: () => true,
+    ping: async () => {},
+  });
 const idsOf = ({ contacts }: Bridges) => contacts.map(({ id }) => id);
 
 describe('Bridges', () => {
