@@ -177,7 +177,7 @@ describe('a write', () => {
         await group.runtime.sleep(20_000);
         for (const resume of resumes) resume();
         await group.runtime.sleep(1_000);
-        group.kill(host);
+        group.kill(host, { silent: true });
         expect(await dataAt(reader)).to.have.property('version');
       }),
     );
