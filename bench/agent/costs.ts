@@ -104,7 +104,7 @@ class Servers {
   };
 }
 
-async function withServers<T>(use: (servers: Servers) => Promise<T>): Promise<T> {
+export async function withServers<T>(use: (servers: Servers) => Promise<T>): Promise<T> {
   const servers = new Servers();
   try {
     return await use(servers);

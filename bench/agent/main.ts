@@ -2,6 +2,7 @@
 
 import { choices, file, type Given, integer, text } from '../../test/support/runs/flags.js';
 import { record } from '../../test/support/runs/results.js';
+import { measureCommands } from './commands.js';
 import { measureBesideConsul, measureGrowth } from './costs.js';
 import { measureFind } from './find.js';
 import { measureIdle } from './idle.js';
@@ -11,12 +12,12 @@ import { measureWatch } from './watch.js';
 import { WORK_NAMES } from './work.js';
 import { measureWrites } from './writes.js';
 
-const names = ['find', 'watch', 'writes', 'rows', 'idle', 'spread', 'consul', 'growth'] as const;
+const names = ['find', 'watch', 'writes', 'rows', 'idle', 'spread', 'consul', 'growth', 'commands'] as const;
 
 export const flags = {
   what: choices(names, 'what is measured', names),
   seconds: integer(1, 600, 'how long each is measured', 5),
-  runs: integer(1, 100, 'of find, consul and growth: turns of each server', 3),
+  runs: integer(1, 100, 'of find, consul, growth and commands: turns of each server', 3),
   watchers: integer(1, 10_000, 'of watch', 1_000),
   changes: integer(1, 10_000, 'of watch: a second', 100),
   writes: integer(1_000, 1_000_000, 'of writes: registrations', 30_000),
@@ -26,11 +27,11 @@ export const flags = {
   instances: integer(
     100,
     10_000,
-    'of consul and growth: instances; growth adds an agent with ten times as many',
+    'of consul, growth and commands: instances; the last two add an agent with ten times as many',
     1_000,
   ),
-  services: integer(1, 100, 'of consul and growth: services that share the instances', 100),
-  clients: integer(1, 64, 'of consul and growth: requests at a time', 8),
+  services: integer(1, 100, 'of consul, growth and commands: services that share the instances', 100),
+  clients: integer(1, 64, 'of consul, growth and commands: requests at a time', 8),
   released: text('of consul: a built clone of an earlier release, whose agent takes the place of Consul'),
   json: file('where the figures are written'),
 };
@@ -46,6 +47,7 @@ const figures = {
   spread: measureSpread,
   consul: measureBesideConsul,
   growth: measureGrowth,
+  commands: measureCommands,
 };
 
 export async function run(given: Parameters): Promise<void> {

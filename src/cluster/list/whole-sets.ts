@@ -144,7 +144,10 @@ export class WholeSets {
     const { directory, find, onFound } = this.#deps;
     const set = this.#sets.get(id) as FollowedSet;
     const { changes } = set;
-    const contact = await find(id, { fresh: true, maxAgeMs: limits.cacheMs });
+    // Holders may still trust a member that has just died, and would give an entity its address.
+    const hasDeadHost =
+      !this.#isGrowOnly(set.value) && directory.listings(id).some(({ status }) => status === 'hidden');
+    const contact = await find(id, { fresh: true, maxAgeMs: hasDeadHost ? 0 : limits.cacheMs });
     if (this.#sets.get(id) !== set || this.#isStopped) return;
     const found = this.#merge(directory.find(id), contact && EncodedContact.from(contact));
     const before = set.value;

@@ -17,6 +17,18 @@ describe('an entity whose host is killed', () => {
       expect(await foundByAll(nodes)).to.deep.equal([undefined]);
     }));
 
+  it('is not found again by a node that has seen it gone', () =>
+    withFewHolders({}, async (nodes) => {
+      const [host, reader] = farthest(nodes);
+      await host.register({ id, data: 1 });
+      nodes.kill(host);
+      expect(await reader.find(id, { fresh: true })).to.equal(undefined);
+      for (let i = 0; i < 10; i++) {
+        await nodes.runtime.sleep(2_000);
+        expect(await reader.find(id)).to.equal(undefined);
+      }
+    }));
+
   it('gives its successor the next version', () =>
     withFewHolders({}, async (nodes) => {
       const [host, successor] = farthest(nodes);

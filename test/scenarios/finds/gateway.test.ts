@@ -95,6 +95,34 @@ describe('nodes behind a gateway @slow', () => {
       expect(await read()).to.equal(undefined);
     }));
 
+  it('are not taken for absent by a node that starts just after their gateway is killed', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(OUTER_NODES);
+      const outer = group.all;
+      await outcomesOf('a', await startSite(group, 'north'), outer);
+      await group.runtime.sleep(20_000);
+      group.kill('gateway-north');
+      await group.runtime.sleep(10_000);
+      const client = await group.start('client', ['node-0'], { listen: false });
+      expect(await client.find({ name: 'a 0' }).catch(({ code }) => code)).to.equal('ERR_LOOKUP_TIMEOUT');
+    }));
+
+  it('no longer hold up finds minutes after their gateway has lost power, however many there are', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(OUTER_NODES);
+      const outer = group.all;
+      await outcomesOf('a', await startSite(group, 'north'), outer);
+      await group.runtime.sleep(20_000);
+      group.kill('gateway-north', { silent: true });
+      const find = (i: number) =>
+        outer[i % outer.length]?.find({ name: `unknown ${i}` }).catch(() => 'rejected');
+      for (let i = 0; i < 600; i++) {
+        void find(i);
+        await group.runtime.sleep(250);
+      }
+      expect([...new Set(await Promise.all(outer.map((_, i) => find(i))))]).to.deep.equal([undefined]);
+    }));
+
   it('are not taken for absent while their gateway restarts', () =>
     new SimulatedGroup().run(async (group) => {
       await group.startMany(OUTER_NODES);

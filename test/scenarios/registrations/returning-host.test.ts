@@ -16,7 +16,7 @@ interface Story {
   readonly listen?: boolean;
   readonly fault?: 'cutOff' | 'pause';
   readonly before?: (old: Disgover, other: Disgover) => Promise<unknown>;
-  readonly during?: (other: Disgover) => Promise<unknown>;
+  readonly during?: (other: Disgover, group: SimulatedGroup) => Promise<unknown>;
 }
 
 const update = async (old: Disgover) => {
@@ -46,7 +46,7 @@ async function afterReturn(story: Story) {
     await group.runtime.sleep(5_000);
     const repair = group[fault](old);
     await group.runtime.sleep(60_000);
-    await during(other);
+    await during(other, group);
     await group.runtime.sleep(5_000);
     for (const host of [old, other]) host.on('displaced', () => displaced.push(group.nameOf(host)));
     repair();
@@ -73,6 +73,16 @@ describe('a host that returns after its contact has expired', () => {
   it('does not win a tie of first versions either', async () => {
     const before = (old: Disgover) => old.register({ name, data: 'old' }, SHORT);
     expect((await afterReturn({ before })).found).to.deep.equal(['new']);
+  });
+
+  it('leaves it to a successor that is silent at that moment', async () => {
+    const during = async (other: Disgover, group: SimulatedGroup) => {
+      await succeed(other);
+      void group.runtime.sleep(12_000).then(group.cutOff(other, { way: 'in' }));
+    };
+    const { found, displaced } = await afterReturn({ during, fault: 'pause' });
+    expect([found.at(-1), displaced]).to.deep.equal(['new', ['old']]);
+    expect(found).not.to.include('old 2');
   });
 
   it('is found again if nobody has taken the name', async () =>

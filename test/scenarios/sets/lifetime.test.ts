@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { compose } from '../../../arbiters/compose.js';
 import { gSet } from '../../../arbiters/g-set.js';
 import { union } from '../../../arbiters/union.js';
+import { joinCluster } from '../../../src/cluster/index.js';
 import type { Contact, Disgover } from '../../../src/index.js';
 import { Refusal, vectorClock, withSets } from '../../../src/plugin.js';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.js';
@@ -155,6 +156,29 @@ describe('a server whose tags are merged', () => {
         expect(await sizesIn(group)).to.deep.equal([1]);
         await group.take(server).close();
         await group.runtime.sleep(6_000);
+        expect(await sizesIn(group)).to.deep.equal([undefined]);
+      }));
+
+  for (const silent of [false, true])
+    it(`leaves a cluster's list with a member that ${silent ? 'loses power' : 'is killed'}, and ends with the last one`, () =>
+      among(composed, async (group) => {
+        const [reader, earlier, later] = group.all as [Disgover, Disgover, Disgover];
+        const members = await Promise.all(group.all.slice(0, 6).map((node) => joinCluster(node)));
+        await earlier.register({ ...POOL, data: { port: 1, workers: { a: 1 } } });
+        await later.register({ ...POOL, data: { port: 2, workers: { b: 1 } } });
+        await group.runtime.sleep(3_000);
+        group.kill(later, { silent });
+        await group.runtime.sleep(20_000);
+        const expected = { port: 1, workers: { a: 1, b: 1 } };
+        expect([members[0]?.get(POOL)?.data, (await reader.find(POOL))?.data]).to.deep.equal([
+          expected,
+          expected,
+        ]);
+        await group.take(earlier).close();
+        await group.runtime.sleep(10_000);
+        expect(await reader.find(POOL, { fresh: true, alive: true })).to.equal(undefined);
+        await Promise.allSettled(group.all.map((node) => node.find(POOL)));
+        await group.runtime.sleep(45_000);
         expect(await sizesIn(group)).to.deep.equal([undefined]);
       }));
 

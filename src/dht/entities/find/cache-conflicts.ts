@@ -31,14 +31,14 @@ export class CacheConflicts {
   }
 
   /**
-   * Whether `found` would change the id's host on the strength of a confirmation that is older than what this node knows.
+   * Whether `found` would change the id's host, or bring one back, on the strength of a confirmation that is older than what this node knows.
    * Some holders still trust a host that others have found unresponsive, and a reader must not go back to it.
    */
   isOlderThanKnown(found: Copy): boolean {
     const { contacts } = this.#deps;
     const known = contacts.cache.incumbent(found.contact.id);
     if (known?.seenAt === undefined || known.isMerge || contacts.values.isSet(found)) return false;
-    return !isSameHost(known, found) && !isConfirmedSince(found, known.seenAt);
+    return (known.isGivenUp === true || !isSameHost(known, found)) && !isConfirmedSince(found, known.seenAt);
   }
 
   /** The cached contact of the same id, if it would change the search's result once its host has confirmed it. */

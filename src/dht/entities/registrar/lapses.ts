@@ -79,7 +79,7 @@ export class Lapses {
     return this.#lapsed.has(id);
   }
 
-  /** Looks for a successor, if the registration has lapsed. It stays lapsed if the find fails. Never rejects. */
+  /** Looks for a successor, if the registration has lapsed. It stays lapsed if the find cannot tell. Never rejects. */
   settle(id: ContactId): Promise<void> | undefined {
     if (!this.has(id)) return undefined;
     const settling = this.#lapsed.get(id) ?? this.#findSuccessor(id);
@@ -124,12 +124,19 @@ export class Lapses {
     try {
       const found = await finder.findCopy(id, reads.others);
       const own = contacts.registrations.get(id);
-      if (this.#lapsed.delete(id) && own && found && this.#succeeds(found, own)) giveWay(own, found.contact);
+      const isSucceeded = own && found && !found.isGivenUp && this.#succeeds(found, own);
+      // An unresponsive successor may be back in a moment. A later find decides.
+      if (isSucceeded && found.silent === 'host') return this.#retryLater(id);
+      if (this.#lapsed.delete(id) && isSucceeded) giveWay(own, found.contact);
     } catch {
-      if (this.#lapsed.has(id)) this.#lapsed.set(id, undefined);
+      this.#retryLater(id);
     } finally {
       release();
     }
+  }
+
+  #retryLater(id: ContactId): void {
+    if (this.#lapsed.has(id)) this.#lapsed.set(id, undefined);
   }
 
   /** A contact that wins as it is displaces ours in the usual way, and ours stays in reserve. */

@@ -5,8 +5,8 @@
 // response about an id therefore names the gateways that its sender has met, and the asker takes them for bridges. The holders of an
 // inner name have met its gateway, because each announce of an inner host makes the gateway look there for conflicts.
 //
-// Invariant: a node names only gateways that have responded to itself, and checks those that have not done so lately. So the
-// news of a gateway that has gone does not circulate.
+// Invariant: a node names only gateways that have responded to itself, and checks those that have not done so lately. It names one
+// that has failed for a minute more, so that newcomers do not take its site's names for absent. Hearsay is never passed on.
 
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -30,13 +30,19 @@ export interface BridgesDeps {
   readonly ping: (node: EncodedContact) => Promise<unknown>;
 }
 
+interface LostNetwork {
+  readonly until: number;
+  /** Absent if we had only heard of it. */
+  readonly gateway: EncodedContact | undefined;
+}
+
 export class Bridges {
   readonly #deps: BridgesDeps;
   readonly #bridgesById = new LatestMap<ContactId, EncodedContact>(limits.bridges);
   /** When each bridge has last responded, or was last sent a check. A gateway that we have only heard of has no entry. */
-  readonly #checkedAt = new WeakMap<EncodedContact, number>();
-  /** For the transport of each local network whose gateway has failed, the time until which it still counts. */
-  readonly #lostNetworks = new LatestMap<string, number>(limits.bridges);
+  readonly #checkedAt = new LatestMap<ContactId, number>(limits.bridges);
+  /** By the name of its transport. An entry stays until a gateway responds, so that hearsay does not extend its time. */
+  readonly #lostNetworks = new LatestMap<string, LostNetwork>(limits.bridges);
 
   constructor(deps: BridgesDeps) {
     this.#deps = deps;
@@ -63,29 +69,33 @@ export class Bridges {
   /** The transports of the local networks that a find must search through gateways. */
   get localNetworks(): readonly string[] {
     if (this.size + this.#lostNetworks.size === 0) return [];
-    const now = this.#deps.now();
-    const lost = [...this.#lostNetworks].flatMap(([type, until]) => (now < until ? type : []));
+    const lost = this.#justLost.map(([type]) => type);
     return [...this.contacts.flatMap(networksOf), ...lost].filter(
       (type) => !this.#deps.ownTransports.has(type),
     );
   }
 
+  get #justLost(): [type: string, network: LostNetwork][] {
+    const now = this.#deps.now();
+    return [...this.#lostNetworks].filter(([, { until }]) => now < until);
+  }
+
   /** The gateways to name to a node with the transports in `reach`, one for each network. */
   gatewaysFor(reach: Reach): readonly EncodedContact[] {
-    if (this.size === 0) return [];
-    const isUsable = (bridge: EncodedContact) =>
-      this.#checkedAt.has(bridge) &&
-      isDialableWith(reach, bridge) &&
-      networksOf(bridge).some((type) => !reach.has(type));
-    const gateways = bridgesBeyond(reach, this.contacts.filter(isUsable)).slice(0, limits.gatewaysInReply);
+    if (this.size + this.#lostNetworks.size === 0) return [];
+    const met = this.contacts.filter(({ id }) => this.#checkedAt.has(id));
+    const candidates = [...met, ...this.#justLost.flatMap(([, { gateway }]) => gateway ?? [])].filter(
+      (bridge) => isDialableWith(reach, bridge) && networksOf(bridge).some((type) => !reach.has(type)),
+    );
+    const gateways = bridgesBeyond(reach, candidates).slice(0, limits.gatewaysInReply);
     for (const gateway of gateways) this.#checkIfDue(gateway);
     return gateways;
   }
 
   #checkIfDue(gateway: EncodedContact): void {
     const now = this.#deps.now();
-    if (now - (this.#checkedAt.get(gateway) as number) < GATEWAY_CHECK_MS) return;
-    this.#checkedAt.set(gateway, now);
+    if (now - (this.#checkedAt.get(gateway.id) ?? now) < GATEWAY_CHECK_MS) return;
+    this.#checkedAt.set(gateway.id, now);
     this.#deps.ping(gateway).catch(() => this.recordFailure(gateway.id));
   }
 
@@ -102,14 +112,18 @@ export class Bridges {
   recordResponse(contact: EncodedContact): void {
     if (!isBridging(this.#deps.ownTransports, contact)) return void this.#bridgesById.delete(contact.id);
     this.#bridgesById.set(contact.id, contact);
-    this.#checkedAt.set(contact, this.#deps.now());
+    this.#checkedAt.set(contact.id, this.#deps.now());
+    for (const type of networksOf(contact)) this.#lostNetworks.delete(type);
   }
 
   recordFailure(id: ContactId): void {
     const bridge = this.#bridgesById.get(id);
-    for (const type of bridge ? networksOf(bridge) : [])
-      this.#lostNetworks.set(type, this.#deps.now() + LOST_NETWORK_MS);
+    if (bridge === undefined) return;
     this.#bridgesById.delete(id);
+    const gateway = this.#checkedAt.delete(id) ? bridge : undefined;
+    const lost = { until: this.#deps.now() + LOST_NETWORK_MS, gateway };
+    for (const type of networksOf(bridge))
+      if (!this.#lostNetworks.has(type)) this.#lostNetworks.set(type, lost);
   }
 }
 
