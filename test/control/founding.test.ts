@@ -96,6 +96,9 @@ describe("controllers with one store that are each other's seeds and start toget
 describe('a controller whose store', () => {
   it('cannot be used does not join', async () => {
     const world = new Clusters();
+    // Virtual time would not wait for the import of SQLite.
+    const first = sqlite(':memory:', { runtime: world.runtime });
+    await first.read('').finally(() => first.close());
     const control = () => controller(sqlite('/no/such/folder/control.db', { runtime: world.runtime }));
     await world.group.run(async () => {
       await expectCode(world.join('a', [], { control: control() }), 'ERR_CONTROL_FILE_UNREADABLE');
