@@ -407,11 +407,13 @@ describe('an agent with a grace period', () => {
   );
 
   it(
-    'is found by a node outside the cluster',
-    withGrace(async ({ world, a, b }) => {
+    'is found by a node outside the cluster, until that time is over',
+    withGrace(async ({ world, a, b, sleep }) => {
       await a.stop('close');
       const node = await plainNode(world, b);
       expect((await node.find({ name: 'db' }))?.data).to.eql(db.data);
+      await sleep(GRACE_MS + 35_000);
+      expect(await node.find({ name: 'db' })).to.equal(undefined);
     }),
   );
 
