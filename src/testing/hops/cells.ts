@@ -130,9 +130,9 @@ function checkCell(cell: HopsCell, nameOf: NameOf): HopsCell {
     throw badOption(
       `${nameOf('republish')} must be one of ${REPUBLISH_MINUTES.join(', ')}; got ${cell.republish}`,
     );
-  if (cell.busy >= cell.nodes)
-    throw badOption(`${nameOf('busy')} ${cell.busy} leaves none of ${cell.nodes} nodes to host entities`);
   checkHonest(Math.round(cell.nodes * (1 - cell.dead) * (1 - cell.adversaries)));
+  if (cell.busy + Math.round(cell.dead * cell.nodes) >= cell.nodes)
+    throw badOption(`${nameOf('busy')} ${cell.busy} leaves none of ${cell.nodes} nodes to host entities`);
   return cell;
 }
 

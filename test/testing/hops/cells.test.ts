@@ -48,6 +48,7 @@ describe('cellsOf', () => {
     [{ k: [2, 20], alpha: 3 }, 'alpha 3 is more than k 2'],
     [{ networks: 3, lookups: 2 }, 'networks 3 is more than lookups 2'],
     [{ nodes: 5, busy: 5 }, 'busy 5 leaves none'],
+    [{ nodes: 10, busy: 5, dead: 0.5 }, 'busy 5 leaves none'],
     [{ nodes: 10, dead: 0.9 }, 'fewer than two'],
     [{ nodes: upTo(100), seed: upTo(100) }, 'at most 1000 cells'],
     [{ latency: [[1, 2]] }, 'latency must be square'],

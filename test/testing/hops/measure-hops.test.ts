@@ -99,6 +99,12 @@ describe('measureHops', () => {
     expect(lookups.filter(({ dials = 0, requests = 0 }) => dials > requests)).to.not.be.empty;
   });
 
+  for (const churn of [0, 1])
+    it(`asks for no entity of a dead node, at a churn of ${churn}`, async () => {
+      const { found } = await measure({ nodes: 20, k: 12, dead: 0.3, churn, lookups: 100 });
+      expect(found).to.equal(100);
+    });
+
   it('records the cost of lookups that lose their frames, without hops', async () => {
     const { lookups, found } = await measure({ loss: 0.9, lookups: 10 });
     const failed = lookups.filter((lookup) => !lookup.found);

@@ -1,6 +1,6 @@
 // The entities of one measurement.
 //
-// They are spread over all nodes, with or without churn. When churn replaces a node, its entities end with it, and the new
+// They are spread over the nodes, with or without churn. When churn replaces a node, its entities end with it, and the new
 // node registers as many new ones. So the load stays the same, and a lookup asks only for an entity whose host is up.
 
 import { DisgoverError, detailOf } from '../../../base/errors.js';
@@ -29,11 +29,11 @@ export class Entities {
     return this.#all.length;
   }
 
-  /** Registers entities at random nodes that are not busy. @throws DisgoverError if a node refuses one. */
+  /** Registers entities at random nodes that are neither busy nor doomed. @throws DisgoverError if a node refuses one. */
   async register(count: number): Promise<void> {
-    const { scenario, unspared } = this.#nodes;
+    const { scenario, hosts } = this.#nodes;
     const registerOne = () =>
-      this.#registerAt(unspared[scenario.chance.entities.integer(unspared.length)] as ScenarioNode);
+      this.#registerAt(hosts[scenario.chance.entities.integer(hosts.length)] as ScenarioNode);
     for (let left = count; left > 0; left -= BATCH)
       this.#all.push(...(await Promise.all(Array.from({ length: Math.min(BATCH, left) }, registerOne))));
   }

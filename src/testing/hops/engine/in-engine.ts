@@ -37,6 +37,7 @@ export function measureInEngine(
     await wait(nodes, (2 * SETTLE_MS) / 3, phase(0.8, 0.85));
     if (setting.latency !== undefined) nodes.checkJoined();
     const busy = nodes.spare(cell.busy, nodes.honest);
+    nodes.doom();
     // Busy nodes first make as many lookups as are counted.
     const warmUp = cell.busy > 0 ? cell.lookups : 0;
     const askers = Math.min(ASKERS, cell.busy || ASKERS);

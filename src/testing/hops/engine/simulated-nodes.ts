@@ -40,6 +40,8 @@ export class SimulatedNodes {
   onFrame: (index: number) => void = () => {};
   /** The nodes that neither crash nor are replaced. Bounded by the nodes. */
   readonly #spared = new Set<ScenarioNode>();
+  /** The nodes that will crash when the faults begin. Bounded by the nodes. */
+  readonly #doomed = new Set<ScenarioNode>();
   readonly #cell: HopsCell;
   readonly #lies: Lies;
   /** The indexes of the adversaries. */
@@ -70,7 +72,12 @@ export class SimulatedNodes {
     return this.scenario.up.filter(({ index }) => !this.#liars.has(index));
   }
 
-  get unspared(): LiveNode[] {
+  /** The nodes that may host entities. Holders give up a crashed host, so its entities would count as misses. */
+  get hosts(): LiveNode[] {
+    return this.#unspared.filter((node) => !this.#doomed.has(node));
+  }
+
+  get #unspared(): LiveNode[] {
     return this.scenario.up.filter((node) => !this.#spared.has(node));
   }
 
@@ -86,6 +93,13 @@ export class SimulatedNodes {
     const chosen = drawn(among, count, this.scenario.chance.faults);
     for (const node of chosen) this.#spared.add(node);
     return chosen;
+  }
+
+  /** Draws the nodes that `beginFaults` crashes. */
+  doom(): void {
+    const { up, chance } = this.scenario;
+    const count = Math.round(this.#cell.dead * up.length);
+    for (const node of drawn(this.#unspared, count, chance.faults)) this.#doomed.add(node);
   }
 
   /** Starts the nodes in waves, each through a random earlier node. */
@@ -140,6 +154,7 @@ export class SimulatedNodes {
       const replacing = onReplace(leaving, this.#add(seeds));
       const successor = this.scenario.nodes.at(-1) as ScenarioNode;
       this.#spared.add(successor);
+      if (this.#doomed.delete(leaving)) this.#doomed.add(successor);
       Promise.all([crashing, replacing]).then(
         () => this.#spared.delete(successor),
         (error) => this.#fail(error),
@@ -151,10 +166,9 @@ export class SimulatedNodes {
   /** Crashes the dead nodes. From now on, frames are lost and the adversaries lie. */
   async beginFaults(): Promise<void> {
     const { scenario } = this;
-    const { dead, loss } = this.#cell;
-    const crashing = drawn(this.unspared, Math.round(dead * scenario.up.length), scenario.chance.faults);
+    const crashing = this.#unspared.filter((node) => this.#doomed.has(node));
     await Promise.all(crashing.map((node) => this.#crash(node)));
-    scenario.network.loss = loss;
+    scenario.network.loss = this.#cell.loss;
     this.#lies.begin(
       scenario.up.filter(({ index }) => this.#liars.has(index)).map(({ node }) => node.contact),
     );
