@@ -6,12 +6,13 @@
 //
 // Invariant: a cached contact beats a search's result only if its host has confirmed it after that search.
 
+import { mark } from '../../../base/mark.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import type { SessionPool } from '../../../net/session/session-pool.js';
 import type { ResolvedOptions } from '../../options.js';
 import { askAbout, type QuestionDeps, SILENT } from '../confirm/questions.js';
 import type { Contacts } from '../contacts/contacts.js';
-import { type Copy, type HostCopy, isConfirmedSince, isSameHost } from '../contacts/copy.js';
+import { asResponsive, type Copy, type HostCopy, isConfirmedSince, isSameHost } from '../contacts/copy.js';
 
 export interface CacheConflictsDeps extends QuestionDeps {
   readonly options: Pick<ResolvedOptions, 'runtime'>;
@@ -73,7 +74,8 @@ export class CacheConflicts {
     const askedAt = this.#deps.options.runtime.now();
     const confirmation = await askAbout(cached, false, this.#deps, askedAt).catch(() => SILENT);
     if (confirmation.type !== 'confirmed') return found;
-    const confirmed = { ...confirmation.copy, silent: undefined };
+    mark('a host that was given up confirms the cached contact', () => cached.isGivenUp === true);
+    const confirmed = asResponsive(confirmation.copy);
     return isSameHost(confirmed, found) ? confirmed : this.#choose(confirmed, found);
   }
 
