@@ -3,6 +3,7 @@
 
 import { expect } from 'chai';
 import { DisgoverError } from '../../src/base/errors.js';
+import { loadSqlite } from '../../src/control/backends/load-sqlite.js';
 import { controller, sqlite } from '../../src/control/index.js';
 import { Clusters } from '../support/clusters.js';
 import { controlled } from '../support/controlled-clusters.js';
@@ -97,8 +98,7 @@ describe('a controller whose store', () => {
   it('cannot be used does not join', async () => {
     const world = new Clusters();
     // Virtual time would not wait for the import of SQLite.
-    const first = sqlite(':memory:', { runtime: world.runtime });
-    await first.read('').finally(() => first.close());
+    await loadSqlite();
     const control = () => controller(sqlite('/no/such/folder/control.db', { runtime: world.runtime }));
     await world.group.run(async () => {
       await expectCode(world.join('a', [], { control: control() }), 'ERR_CONTROL_FILE_UNREADABLE');
