@@ -1,6 +1,8 @@
-// Tells a host that it and another running host have had one name for minutes. Under the default arbiter, the later
-// registration gets all calls, which surprises those who meant to share the name. A move is over sooner. A backup that loses
-// to the application's own arbiter is no mistake.
+// Warns a host that it and another running host have both had one name registered for minutes. Under the default arbiter,
+// the later registration gets all calls, which surprises users who meant to share the name.
+//
+// Two cases get no warning. When an entity moves, its old and new hosts overlap for less time than that. And under the
+// application's own arbiter, the losing host may be a backup that is meant to lose.
 
 import { descriptionOf } from '../../../base/arbiter/described.js';
 import { arbiterFor } from '../../../base/arbiter/rules.js';
