@@ -16,6 +16,8 @@ export class Unanswered {
   // Bounded by the application's requests.
   readonly #requests = new Map<Abandonable, readonly [Endpoint, hosts: readonly string[]]>();
   #timer: Timer | undefined;
+  /** The oldest request when the timer was set. If that has ended, none has waited long enough for a check. */
+  #oldest: Abandonable | undefined;
 
   constructor(source: Pick<Source, 'deadHosts' | 'hostsOf'>, runtime: Runtime) {
     this.#source = source;
@@ -35,6 +37,7 @@ export class Unanswered {
   }
 
   async #check(): Promise<void> {
+    if (!this.#requests.has(this.#oldest as Abandonable)) return this.#checkLater();
     const timer = this.#timer;
     // An agent that does not respond says nothing about its members.
     const isDead = await Promise.resolve(this.#source.deadHosts?.()).catch(() => undefined);
@@ -45,6 +48,7 @@ export class Unanswered {
   }
 
   #checkLater(): void {
+    [this.#oldest] = this.#requests.keys();
     this.#timer = this.#runtime.setTimer(CHECK_MS, () => void this.#check());
   }
 }

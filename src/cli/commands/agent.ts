@@ -21,7 +21,7 @@ import { configFlag, configFolderFlag, sourcesOf } from '../input/config-flags.j
 import { keyFlag, tokenFlag } from '../input/flags.js';
 import { aborted, handleHangUp } from '../interruption.js';
 import { AgentLog } from '../output/agent-log.js';
-import { transportText } from '../output/contact-text.js';
+import { invitationText, transportText } from '../output/contact-text.js';
 import { Interrupted } from '../output/failure.js';
 
 const NOTES = `
@@ -103,15 +103,16 @@ async function run(
     const isSecond = agent.cluster.twin?.isFirst === false;
     const isGuest = agent.cluster.control.state === 'guest' && !isSecond;
     const alive = agent.cluster.members().filter(({ state }) => state === 'alive').length;
+    const { contact } = agent.node;
     const ready = {
       id: agent.id,
-      listen: transportText(agent.node.contact.transport),
+      listen: transportText(contact.transport),
       http: agent.http,
       ...(agent.dns && { dns: endpoint(agent.dns.host, agent.dns.port) }),
       ...(isGuest && { state: 'guest' }),
     };
-    output.result(ready, ({ id, listen, http, dns }) => [
-      `agent ${id} listens: others join with --seed ${listen.replaceAll(', ', ' or ')}`,
+    output.result(ready, ({ id, http, dns }) => [
+      `agent ${invitationText(contact)}`,
       `HTTP: ${http}`,
       ...(dns === undefined ? [] : [`DNS: ${dns}`]),
       ...(alive > 1 && !isSecond ? [`joined: ${alive} members`] : []),

@@ -51,10 +51,15 @@ export function rolesText(member: Pick<Member, 'roles' | 'waitsFor' | 'maintenan
   return [...roles, ...waitsFor.map((role) => `waiting for ${role}`), ...notes].join(', ');
 }
 
-export function transportText(transport: Contact['transport']): string {
+export function transportText(transport: Contact['transport'], separator = ', '): string {
   if (transport === undefined) return 'none';
   const addresses: readonly TransportInfo[] = Array.isArray(transport) ? transport : [transport];
-  return addresses.map(addressText).join(', ');
+  return addresses.map(addressText).join(separator);
+}
+
+/** Tells the user of a command that has started a node how others join it. */
+export function invitationText({ id, transport }: Contact): string {
+  return `${id} listens: others join with --seed ${transportText(transport, ' or ')}`;
 }
 
 /** `tcp://127.0.0.1:6742`, as `--seed` accepts it. The address of a relay is marked as such. */

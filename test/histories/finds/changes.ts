@@ -180,6 +180,33 @@ export const changes: Record<Fault, Action> = {
     checkKept(scene, finder, name, before, await find(scene, finder, name, { fresh: true }));
   },
 
+  /**
+   * A host is away until its contact has expired, and another registers the name meanwhile. The successor begins at the first
+   * version, but keeps the name.
+   */
+  async 'return after expiry'(scene, choose) {
+    const { timeline } = scene;
+    const name = quietestName(scene);
+    const [host, successor] = some(
+      choose,
+      timeline.running.filter((one) => !timeline.isSeed(one)),
+      2,
+    );
+    if (!timeline.isCalm(scene.now) || hostsOf(scene, name).length > 0 || !host || !successor) return;
+    for (let left = choose([2, 3]); left > 0; left--)
+      await registering(scene, choose, name, { lifetimeMs: 10_000 })(host);
+    const isPaused = choose([false, true]);
+    scene.note(host, isPaused ? 'is paused' : 'is cut off from all others');
+    const heal = isPaused ? timeline.pause(host) : timeline.cut([host], 'both');
+    await scene.sleep(choose([45_000, 120_000]));
+    await registering(scene, choose, name)(successor);
+    await scene.sleep(choose([0, 5_000]));
+    const [own, next] = [host, successor].map((one) => scene.registrationOf(one, name));
+    if (own && next) own.entry.rank = next.entry.rank - 1;
+    heal();
+    scene.note(host, 'is back');
+  },
+
   /** A third or half of the nodes close together. These are often the ones that are closest to a name. */
   async 'close at once'(scene, choose) {
     const { timeline } = scene;

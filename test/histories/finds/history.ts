@@ -38,7 +38,8 @@ export type Fault =
   | 'add while apart'
   | 'add without holders'
   | 'restart while apart'
-  | 'close at once';
+  | 'close at once'
+  | 'return after expiry';
 export type Kind = Operation | DirectoryOperation | Fault | 'settle';
 
 export interface FindHistory extends History<Kind> {
@@ -95,7 +96,10 @@ function roundOf(choose: Choose, arbiter: ArbiterName): PlannedStep<Kind>[] {
 }
 
 export function historyOf(seed: number): FindHistory {
-  return variantOf(seed, { plain: 12, large: 2, prefixed: 1, merging: 1 });
+  const history = variantOf(seed, { plain: 12, large: 2, prefixed: 1, merging: 1 });
+  if (history.arbiter !== 'vector-clock' || history.nodes > 25) return history;
+  const last = { index: 999, kind: 'return after expiry', seed: 1_000 * seed + 999 } as const;
+  return { ...history, steps: [...history.steps, last] };
 }
 
 /** A history whose arbiter merges. Half of them have large sets, and a third have a cluster. */

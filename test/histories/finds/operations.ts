@@ -30,6 +30,7 @@ interface Origin {
   readonly base?: Contact;
   /** Whether the host adds a whole batch to a large set. */
   readonly addsBatch?: boolean;
+  readonly lifetimeMs?: number;
 }
 
 /** Returns the call, so that its choices are made at the step even if it starts later. */
@@ -37,12 +38,12 @@ export function registering(
   scene: FindScene,
   choose: Choose,
   name: string,
-  { copied = [], base, addsBatch }: Origin = {},
+  { copied = [], base, addsBatch, lifetimeMs }: Origin = {},
 ): (host: Machine) => Promise<void> {
   const { kit } = scene;
   const value = scene.newValue(choose(numbers), addsBatch ? FIRST_BATCH : undefined);
   const rank = kit.isVersioned || isSet(kit.rule) ? 0 : choose([0, 1, 1, 2, 3]);
-  const ttlMs = choose([10_000, 30_000, ...Array<number>(8).fill(HOUR_MS)]);
+  const ttlMs = lifetimeMs ?? choose([10_000, 30_000, ...Array<number>(8).fill(HOUR_MS)]);
   const fields = copied.length > 0 ? workersOf([...copied, value]) : kit.fieldsOf(value, rank);
   const given = { ...(base ?? { name }), ...fields } as GivenContact;
 

@@ -9,6 +9,7 @@
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Key } from '../../../base/id/key.js';
+import { mark } from '../../../base/mark.js';
 import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { ResolvedOptions } from '../../options.js';
@@ -74,12 +75,23 @@ export class RollCall {
   missing(): EncodedContact[] {
     const { liveness } = this.#deps;
     const silent = [
-      ...this.nodesThatAre('silent'),
+      ...this.nodesThatAre('silent').filter((node) => !this.#isOnlyHint(node)),
       ...this.#skipped,
       ...liveness.recentlySilentNodes(this.listed),
     ];
     const counted = silent.filter((node) => !liveness.isGone(node) && !liveness.isSilentTooLong(node));
     return [...counted, ...this.#unreached].filter((node) => !this.hasAnswered(node));
+  }
+
+  /**
+   * Whether only our cache of hints knew the node. Nobody checks those, so it may have crashed long ago. A search without that
+   * cache would not have asked it.
+   */
+  #isOnlyHint(node: EncodedContact): boolean {
+    const isOnlyHint =
+      this.#deps.liveness.isSilentStranger(node) && !this.listed.some(({ id }) => id === node.id);
+    mark('a search ignores an unresponsive hint', () => isOnlyHint);
+    return isOnlyHint;
   }
 
   /** The closest of the nodes that have answered or are missing. */
