@@ -9,7 +9,7 @@ import { type Admit, type Contact, type DisgoverOptions, Identity, type Link } f
 import { memory } from '../../transports/memory/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
-import { RawKeys, type Role, secretProof } from '../support/raw-keys.js';
+import { RawKeys, type Role, transcriptOf } from '../support/raw-keys.js';
 import { frames, type HelloFields, RawListener, RawPeer } from '../support/raw-peer.js';
 import { addressOf, pingOver, SessionNetwork } from '../support/sessions.js';
 import { sized } from '../support/size.js';
@@ -39,22 +39,21 @@ class Stranger {
   readonly keys: RawKeys;
   readonly peer: RawPeer;
   readonly victim: Victim;
-  readonly secret: Uint8Array | undefined;
 
-  private constructor(peer: RawPeer, keys: RawKeys, victim: Victim, { secret }: Group) {
+  private constructor(peer: RawPeer, keys: RawKeys, victim: Victim) {
     this.peer = peer;
     this.keys = keys;
     this.victim = victim;
-    this.secret = secret;
   }
 
   static async dial(victim: Victim, group: Group, keys = new RawKeys()): Promise<Stranger> {
-    return new Stranger(await RawPeer.connect(victim.address, { id: keys.id }), keys, victim, group);
+    const peer = await RawPeer.connect(victim.address, { id: keys.id });
+    return new Stranger(peer.encrypt('dialler', group.secret), keys, victim);
   }
 
-  /** Says HELLO, with all parts that the group asks for. */
+  /** Says HELLO, with its keys. */
   hello(fields: Partial<HelloFields> = {}): void {
-    this.peer.hello({ parts: [...this.keys.parts(), ...this.secretPart], ...fields });
+    this.peer.hello({ parts: this.keys.parts(), ...fields });
   }
 
   /** The same, and waits for the other's. */
@@ -63,29 +62,15 @@ class Stranger {
     await this.peer.expect('hello');
   }
 
-  get secretPart(): (readonly [number, Uint8Array])[] {
-    return this.secret ? [[4, new Uint8Array(0)]] : [];
-  }
-
   prove(): void {
-    this.peer.prove('dialler', { keys: this.keys, ...(this.secret && { secret: this.secret }) });
+    this.peer.prove('dialler', { keys: this.keys });
   }
 
   /** A PROOF in which all is right but what is given. `null`: left out. */
-  proveWith(wrong: {
-    readonly how?: number;
-    readonly identity?: Uint8Array | null;
-    readonly secret?: Uint8Array | null;
-  }): void {
+  proveWith(wrong: { readonly how?: number; readonly identity?: Uint8Array | null }): void {
     const transcript = this.peer.transcript('dialler');
     const { identity = this.keys.signature('dialler', transcript) } = wrong;
-    const { secret = this.secret && secretProof(this.secret, 'dialler', transcript) } = wrong;
-    this.peer.send(
-      frames.proof({
-        ...(identity && { how: wrong.how ?? 1, identity }),
-        ...(secret && { secret }),
-      }),
-    );
+    this.peer.send(frames.proof(identity ? { how: wrong.how ?? 1, identity } : {}));
   }
 }
 
@@ -105,6 +90,8 @@ interface Attack {
   readonly code: FaultCode;
   /** Default all. */
   readonly in?: readonly Group[];
+  /** The group whose secret it dials with. Default that of the node. */
+  readonly as?: Group;
   /** Its identity was proved before, and is remembered. */
   readonly isKnown?: true;
 }
@@ -126,7 +113,7 @@ const attacks: readonly Attack[] = [
   },
   {
     what: "its own id and somebody else's key",
-    does: (stranger) => stranger.hello({ parts: [...other.parts(), ...stranger.secretPart] }),
+    does: (stranger) => stranger.hello({ parts: other.parts() }),
     code: 'ID_KEY_MISMATCH',
   },
   {
@@ -146,10 +133,16 @@ const attacks: readonly Attack[] = [
     in: [withKeys],
   },
   {
-    what: 'no secret',
-    does: (stranger) => stranger.hello({ parts: stranger.keys.parts() }),
+    what: 'the part that announced a secret in 0.9.0',
+    does: (stranger) => stranger.hello({ parts: [...stranger.keys.parts(), [4, new Uint8Array(0)]] }),
+    code: 'VERSION_MISMATCH',
+  },
+  { what: 'no secret', does: (stranger) => stranger.hello(), code: 'BAD_SECRET', in: [withSecret], as: open },
+  {
+    what: 'a secret that it does not have',
+    does: (stranger) => stranger.hello(),
     code: 'BAD_SECRET',
-    in: [withSecret],
+    as: { ...withSecret, secret: randomBytes(32) },
   },
   {
     what: 'a signature by another key',
@@ -208,9 +201,7 @@ const attacks: readonly Attack[] = [
   {
     what: 'a hash in place of the signature, though they have never met',
     does: async (stranger) => {
-      await stranger.greet({
-        parts: [...stranger.keys.parts(randomBytes(32)), ...stranger.secretPart],
-      });
+      await stranger.greet({ parts: stranger.keys.parts(randomBytes(32)) });
       const exchangeKey = stranger.peer.heardHello.parts.get(2) as Buffer;
       const transcript = stranger.peer.transcript('dialler');
       stranger.proveWith({ how: 2, identity: stranger.keys.keyedHash('dialler', transcript, exchangeKey) });
@@ -218,41 +209,14 @@ const attacks: readonly Attack[] = [
     code: 'BAD_SIGNATURE',
   },
   {
-    what: 'another secret',
+    what: "a signature whose transcript lacks Noise's hash",
     does: async (stranger) => {
       await stranger.greet();
-      const transcript = stranger.peer.transcript('dialler');
-      stranger.proveWith({ secret: secretProof(randomBytes(32), 'dialler', transcript) });
+      const transcript = transcriptOf(stranger.peer.saidHello as Buffer, stranger.peer.heardHello.bytes);
+      stranger.proveWith({ identity: stranger.keys.signature('dialler', transcript) });
     },
-    code: 'BAD_SECRET',
+    code: 'BAD_SIGNATURE',
     in: [withSecret],
-  },
-  {
-    what: 'the secret for the other role',
-    does: async (stranger) => {
-      await stranger.greet();
-      stranger.proveWith({ secret: secretProof(secret, 'dialled', stranger.peer.transcript('dialler')) });
-    },
-    code: 'BAD_SECRET',
-    in: [withSecret],
-  },
-  {
-    what: 'the secret announced, and not proved',
-    does: async (stranger) => {
-      await stranger.greet();
-      stranger.proveWith({ secret: null });
-    },
-    code: 'BAD_SECRET',
-    in: [withSecret],
-  },
-  {
-    what: 'a secret proved that was not announced',
-    does: async (stranger) => {
-      await stranger.greet();
-      stranger.proveWith({ secret: randomBytes(32) });
-    },
-    code: 'BAD_SECRET',
-    in: [open, withKeys],
   },
   {
     what: 'half a PROOF',
@@ -334,12 +298,13 @@ for (const group of groups) {
 
     afterEach(() => victim.close());
 
-    for (const { what, does, code, in: where = groups, isKnown } of attacks) {
+    for (const { what, does, code, in: where = groups, as = group, isKnown } of attacks) {
       if (!where.includes(group)) continue;
       it(`refuses ${what}: ${code}`, async () => {
-        const stranger = await Stranger.dial(victim, group);
+        const stranger = await Stranger.dial(victim, as);
         await does(stranger, victim);
-        expect(await stranger.peer.expectEnd()).to.equal(code === 'FRAME_TOO_LARGE' ? undefined : code);
+        const isEndedByLink = code === 'FRAME_TOO_LARGE' && group.secret === undefined;
+        expect(await stranger.peer.expectEnd()).to.equal(isEndedByLink ? undefined : code);
         await victim.refusal(code);
         if (!isKnown) victim.expectNothingKept();
         await expectHonestServed(victim, group);
@@ -354,11 +319,8 @@ for (const group of groups) {
       const proof = frames.proof({
         how: 1,
         identity: honest.keys.signature('dialler', honest.peer.transcript('dialler')),
-        ...(group.secret && {
-          secret: secretProof(group.secret, 'dialler', honest.peer.transcript('dialler')),
-        }),
       });
-      const replaying = await RawPeer.connect(victim.address);
+      const replaying = (await RawPeer.connect(victim.address)).encrypt('dialler', group.secret);
       replaying.send(honest.peer.saidHello as Buffer, proof);
       expect(await replaying.expectEnd()).to.equal('REPLAYED_HELLO');
       await victim.refusal('REPLAYED_HELLO');
@@ -375,11 +337,10 @@ for (const group of groups) {
       const proof = frames.proof({
         how: 1,
         identity: honest.keys.signature('dialler', transcript),
-        ...(group.secret && { secret: secretProof(group.secret, 'dialler', transcript) }),
       });
       await before.close();
       const after = await victimOf(group, { identity, id: identity.id });
-      const replaying = await RawPeer.connect(after.address);
+      const replaying = (await RawPeer.connect(after.address)).encrypt('dialler', group.secret);
       replaying.send(honest.peer.saidHello as Buffer);
       await replaying.expect('hello');
       replaying.send(proof);
@@ -407,7 +368,7 @@ for (const group of groups) {
       const before = victim.counters.get('signatureChecked');
 
       const again = await Stranger.dial(victim, group, first.keys);
-      await again.greet({ parts: [...first.keys.parts(theirs), ...again.secretPart] });
+      await again.greet({ parts: first.keys.parts(theirs) });
       const { parts } = again.peer.heardHello;
       expect(parts.get(3)).to.deep.equal(first.keys.exchangeKey);
       const identity = first.keys.keyedHash(
@@ -431,7 +392,7 @@ for (const group of groups) {
       honest.prove();
       await victim.expectServes(honest.peer);
       const liar = await Stranger.dial(victim, group, honest.keys);
-      liar.hello({ parts: liar.secretPart });
+      liar.hello({ parts: [] });
       expect(await liar.peer.expectEnd()).to.equal('KEY_REQUIRED');
       await victim.expectServes(honest.peer);
       honest.peer.close();
@@ -439,27 +400,25 @@ for (const group of groups) {
   });
 }
 
-describe('a node in an open group', () => {
-  it('answers PROOF_REQUIRED to an announce or a withdrawal before the proof', async () => {
-    const victim = await victimOf(open);
-    const stranger = await Stranger.dial(victim, open);
-    await stranger.greet();
-    stranger.peer.findNode({ target: { id: x }, announced: [{ id: x }] });
-    expect(await stranger.peer.expectError(1)).to.equal('PROOF_REQUIRED');
-    stranger.peer.findNode({ target: { id: x }, withdrawn: [{ id: x }] });
-    expect(await stranger.peer.expectError(2)).to.equal('PROOF_REQUIRED');
-    await victim.refusal('PROOF_REQUIRED');
-    victim.expectNothingKept();
-    await victim.expectServes(stranger.peer);
-    stranger.peer.close();
-    await victim.close();
-  });
-});
-
-for (const group of [withSecret, withKeys]) {
+for (const group of groups) {
   describe(`a node in ${group.name}`, () => {
-    it('answers nothing before the proof', async () => {
+    it('answers reads before the proof, and PROOF_REQUIRED to an announce or a withdrawal', async () => {
       const victim = await victimOf(group);
+      const stranger = await Stranger.dial(victim, group);
+      await stranger.greet();
+      stranger.peer.findNode({ target: { id: x }, announced: [{ id: x }] });
+      expect(await stranger.peer.expectError(1)).to.equal('PROOF_REQUIRED');
+      stranger.peer.findNode({ target: { id: x }, withdrawn: [{ id: x }] });
+      expect(await stranger.peer.expectError(2)).to.equal('PROOF_REQUIRED');
+      await victim.refusal('PROOF_REQUIRED');
+      victim.expectNothingKept();
+      await victim.expectServes(stranger.peer);
+      stranger.peer.close();
+      await victim.close();
+    });
+
+    it('answers nothing before the proof if it admits by a hook', async () => {
+      const victim = await victimOf(group, { admit: () => true });
       const stranger = await Stranger.dial(victim, group);
       await stranger.greet();
       stranger.peer.findNode({ target: { id: idOf('honest') }, announced: [{ id: x }] });
@@ -535,79 +494,54 @@ describe('a node that dials', () => {
   interface Answer {
     readonly what: string;
     /** Greets, or does not, and does what it should not. */
-    readonly does: (peer: RawPeer, keys: RawKeys, group: Group) => unknown;
+    readonly does: (peer: RawPeer, keys: RawKeys) => unknown;
     readonly code: FaultCode;
     readonly in?: readonly Group[];
   }
 
-  const parts = (keys: RawKeys, group: Group) => [
-    ...keys.parts(),
-    ...(group.secret ? [[4, new Uint8Array(0)] as const] : []),
-  ];
-  const proof = (peer: RawPeer, keys: RawKeys, group: Group, role: Role = 'dialled') => {
-    const transcript = peer.transcript('dialled');
-    return frames.proof({
-      how: 1,
-      identity: keys.signature(role, transcript),
-      ...(group.secret && { secret: secretProof(group.secret, 'dialled', transcript) }),
-    });
-  };
+  const proof = (peer: RawPeer, keys: RawKeys, role: Role = 'dialled') =>
+    frames.proof({ how: 1, identity: keys.signature(role, peer.transcript('dialled')) });
 
   const answers: readonly Answer[] = [
     {
       what: 'a group of another name',
-      does: (peer, keys, group) => peer.hello({ group: 'others', parts: parts(keys, group) }),
+      does: (peer, keys) => peer.hello({ group: 'others', parts: keys.parts() }),
       code: 'GROUP_MISMATCH',
     },
     {
       what: 'an id that is not that of its key',
-      does: (peer, _, group) => peer.hello({ parts: parts(other, group) }),
+      does: (peer) => peer.hello({ parts: other.parts() }),
       code: 'ID_KEY_MISMATCH',
     },
     {
       what: 'no key',
-      does: (peer, _, group) => peer.hello({ parts: parts(other, group).slice(2) }),
+      does: (peer) => peer.hello({ parts: [] }),
       code: 'KEY_REQUIRED',
       in: [withKeys],
     },
     {
-      what: 'no secret',
-      does: (peer, keys) => peer.hello({ parts: keys.parts() }),
-      code: 'BAD_SECRET',
-      in: [withSecret],
-    },
-    {
       what: 'an answer before its proof',
-      does: (peer, keys, group) => {
-        peer.hello({ parts: parts(keys, group) });
+      does: (peer, keys) => {
+        peer.hello({ parts: keys.parts() });
         peer.send(frames.pong(1));
       },
       code: 'PROOF_REQUIRED',
     },
     {
       what: 'a signature by another key',
-      does: (peer, keys, group) => {
-        peer.hello({ parts: parts(keys, group) });
-        peer.send(proof(peer, other, group));
+      does: (peer, keys) => {
+        peer.hello({ parts: keys.parts() });
+        peer.send(proof(peer, other));
       },
       code: 'BAD_SIGNATURE',
     },
     {
       what: 'a signature of the other role',
-      does: (peer, keys, group) => {
-        peer.hello({ parts: parts(keys, group) });
-        peer.send(proof(peer, keys, group, 'dialler'));
+      does: (peer, keys) => {
+        peer.hello({ parts: keys.parts() });
+        peer.send(proof(peer, keys, 'dialler'));
       },
       code: 'BAD_SIGNATURE',
-    },
-    {
-      what: 'another secret',
-      does: (peer, keys, group) => {
-        peer.hello({ parts: parts(keys, group) });
-        peer.send(proof(peer, keys, { ...group, secret: randomBytes(32) }));
-      },
-      code: 'BAD_SECRET',
-      in: [withSecret],
     },
   ];
 
@@ -617,12 +551,12 @@ describe('a node that dials', () => {
       it(`refuses ${what} of the dialled node, in ${group.name}: ${code}`, async () => {
         const victim = await victimOf(group);
         const keys = new RawKeys();
-        const listener = await RawListener.listen({ id: keys.id });
+        const listener = await RawListener.listen({ id: keys.id }, 0, { secret: group.secret });
         const pinged = victim.node.ping(listener.contact as Contact);
         pinged.catch(() => {});
         const peer = await listener.accept();
         await peer.expect('hello');
-        await does(peer, keys, group);
+        await does(peer, keys);
         await expectCode(pinged, `ERR_${code}`);
         expect(await peer.expectEnd()).to.equal(code);
         await victim.refusal(code);
@@ -635,17 +569,17 @@ describe('a node that dials', () => {
 
     it(`refuses another id than it dialled, and learns the true one, in ${group.name}`, async () => {
       const keys = new RawKeys();
-      const listener = await RawListener.listen({ id: keys.id });
+      const listener = await RawListener.listen({ id: keys.id }, 0, { secret: group.secret });
       const starting = victimOf(group, { seeds: [{ ...listener.contact, id: x } as Contact] });
       const wrong = await listener.accept();
       expect((await wrong.expect('hello')).expectedId).to.equal(x);
-      wrong.hello({ parts: parts(keys, group) });
-      wrong.send(proof(wrong, keys, group));
+      wrong.hello({ parts: keys.parts() });
+      wrong.send(proof(wrong, keys));
       expect(await wrong.expectEnd()).to.equal('ID_MISMATCH');
       const right = await listener.accept();
       await right.expect('hello');
-      right.hello({ parts: parts(keys, group) });
-      right.send(proof(right, keys, group));
+      right.hello({ parts: keys.parts() });
+      right.send(proof(right, keys));
       right.serve();
       const victim = await starting;
       await victim.until(() => victim.sizes.table === 1);
@@ -668,33 +602,58 @@ function pass(from: Link, to: Link, onFrame: (frame: Uint8Array) => void = () =>
   });
 }
 
-describe('a recorded handshake', () => {
+/** Opens a session from a to b, and keeps what a has sent on the link. */
+async function recordHandshake(secret?: Uint8Array) {
+  const world = new SessionNetwork();
+  const options = { ...(secret && { secret }), requiresIdentity: true };
+  const identity = Identity.generate();
+  const a = await world.peer('a', { ...options, identity: Identity.generate() });
+  const b = await world.peer('b', { ...options, identity });
+  // Stands between them, passes on what they say, and keeps it.
+  const recorded: Uint8Array[] = [];
+  const proxy = memory({ network: world.network, host: 'proxy', port: 1 });
+  await proxy.listen(async (near) => {
+    const far = await proxy.dial(addressOf('b'), { signal: new AbortController().signal });
+    pass(near, far, (frame) => recorded.push(frame.slice()));
+    pass(far, near);
+  });
+  await world.run(pingOver(await world.run(a.pool.dial(addressOf('proxy'))), b.contact.id));
+  // The PONG does not wait for the dialler's PROOF.
+  await world.runtime.advance(50);
+  expect([a.opened.length, b.opened.length]).to.deep.equal([1, 1]);
+  return { world, b, proxy, recorded };
+}
+
+describe('a recorded encrypted handshake', () => {
+  it('opens no session, before and after its nonce is forgotten', async () => {
+    const { world, b, proxy, recorded } = await recordHandshake(secret);
+    const replay = async () => {
+      const link = await world.run(proxy.dial(addressOf('b'), { signal: new AbortController().signal }));
+      link.open({ onFrame: () => {}, onPartialFrame: () => {}, onClose: () => {} });
+      for (const message of recorded) link.send(message);
+      await world.runtime.advance(50);
+    };
+    await replay();
+    for (let n = 0; n < limits.noncesRemembered; n++) b.seenNonces.add(randomBytes(16));
+    await replay();
+    expect(b.codes).to.deep.equal(['REPLAYED_HELLO', 'LINK_LOST']);
+    expect(b.opened).to.have.lengthOf(1);
+  });
+});
+
+describe('a recorded handshake in clear text', () => {
   const REPLAYS = sized(200, 10_000);
 
   it(`opens no session in ${REPLAYS} replays, before and after its nonce is forgotten`, async () => {
-    const world = new SessionNetwork();
-    const options = { secret, requiresIdentity: true };
-    const identity = Identity.generate();
-    const a = await world.peer('a', { ...options, identity: Identity.generate() });
-    const b = await world.peer('b', { ...options, identity });
+    const { world, b, recorded } = await recordHandshake();
     const recorder = await world.raw('recorder');
-    // Stands between them, passes on what they say, and keeps it.
-    const recorded: Uint8Array[] = [];
-    const proxy = memory({ network: world.network, host: 'proxy', port: 1 });
-    await proxy.listen(async (near) => {
-      const far = await proxy.dial(addressOf('b'), { signal: new AbortController().signal });
-      pass(near, far, (frame) => recorded.push(frame.slice()));
-      pass(far, near);
-    });
-    await world.run(pingOver(await world.run(a.pool.dial(addressOf('proxy'))), b.contact.id));
-    expect([a.opened.length, b.opened.length]).to.deep.equal([1, 1]);
     const codes = new Map<string, number>();
     for (let i = 0; i < REPLAYS; i++) {
       // The quick size has too few replays to push the recorded nonce out of the cache.
       if (i === REPLAYS / 2 && REPLAYS / 2 < limits.noncesRemembered)
         for (let n = 0; n < limits.noncesRemembered; n++) b.seenNonces.add(randomBytes(16));
       await world.run(recorder.dial('b'));
-      const [hello, proof] = recorded as [Uint8Array, Uint8Array];
+      const [hello, _ping, proof] = recorded as [Uint8Array, Uint8Array, Uint8Array];
       // Half of them with another nonce: as good as new, but for the proof.
       const fresh = hello.slice();
       if (i % 2 === 1) fresh.set(randomBytes(16), 13);

@@ -15,23 +15,19 @@ export type Role = 'dialler' | 'dialled';
 const rawOf = (key: KeyObject): Buffer => Buffer.from(key.export({ format: 'jwk' }).x as string, 'base64url');
 const hmac = (key: Uint8Array, ...parts: Uint8Array[]): Buffer =>
   createHmac('sha256', key).update(Buffer.concat(parts)).digest();
-const messageOf = (purpose: 'identity' | 'group', role: Role, transcript: Uint8Array): Buffer =>
-  Buffer.concat([Buffer.from(`disgover 1 ${purpose} ${role}\n`), transcript]);
+const messageOf = (role: Role, transcript: Uint8Array): Buffer =>
+  Buffer.concat([Buffer.from(`disgover 1 identity ${role}\n`), transcript]);
 
-/** SHA-256 over both HELLO frames, each behind its length. */
-export function transcriptOf(ofDialler: Uint8Array, ofDialled: Uint8Array): Buffer {
+/** SHA-256 over both HELLO frames, each behind its length, and over Noise's hash if the session is encrypted. */
+export function transcriptOf(ofDialler: Uint8Array, ofDialled: Uint8Array, noiseHash?: Uint8Array): Buffer {
   const hash = createHash('sha256');
   for (const frame of [ofDialler, ofDialled]) {
     const length = Buffer.alloc(4);
     length.writeUInt32BE(frame.length);
     hash.update(length).update(frame);
   }
+  if (noiseHash !== undefined) hash.update(noiseHash);
   return hash.digest();
-}
-
-/** The 32 bytes that prove a group's secret. */
-export function secretProof(secret: Uint8Array, role: Role, transcript: Uint8Array): Buffer {
-  return hmac(secret, messageOf('group', role, transcript));
 }
 
 /** A key pair to sign with, and one to agree on a secret with. */
@@ -64,7 +60,7 @@ export class RawKeys {
 
   /** The 64 bytes that prove the key. */
   signature(role: Role, transcript: Uint8Array): Buffer {
-    return sign(null, messageOf('identity', role, transcript), this.#signing.privateKey);
+    return sign(null, messageOf(role, transcript), this.#signing.privateKey);
   }
 
   /** The 32 bytes in the place of the signature, for a peer that remembers the exchange key. */
@@ -74,6 +70,6 @@ export class RawKeys {
     const agreed = diffieHellman({ privateKey: this.#exchange.privateKey, publicKey });
     const inOrder = [this.exchangeKey, Buffer.from(exchangeKeyOfOther)].sort(Buffer.compare);
     const shared = hmac(agreed, Buffer.from('disgover 1 acquaintance\n'), ...inOrder);
-    return hmac(shared, messageOf('identity', role, transcript));
+    return hmac(shared, messageOf(role, transcript));
   }
 }

@@ -10,7 +10,7 @@ import { GroupSecrets } from '../../../src/net/session/group-secrets.js';
 import { Handshake, type HandshakeContext } from '../../../src/net/session/handshake.js';
 import { PeerKeyCache } from '../../../src/net/session/peer-key-cache.js';
 import { SeenNonces } from '../../../src/net/session/seen-nonces.js';
-import { RawKeys, secretProof, transcriptOf } from '../../support/raw-keys.js';
+import { RawKeys, transcriptOf } from '../../support/raw-keys.js';
 import { bytesOfHex, hexOf, readVectors } from '../../support/vectors.js';
 
 interface SideVector {
@@ -30,7 +30,6 @@ interface SideVector {
       readonly message: string;
       readonly bytes: string;
     };
-    readonly secret?: { readonly message: string; readonly bytes: string };
     readonly hex: string;
   };
 }
@@ -38,7 +37,7 @@ interface SideVector {
 interface HandshakeVector {
   readonly name: string;
   readonly group: string;
-  readonly secret?: string;
+  readonly noise?: { readonly secret: string; readonly hash: string };
   readonly byId: boolean;
   readonly dialler: SideVector;
   readonly dialled: SideVector;
@@ -51,7 +50,7 @@ const { handshakes, weakKeys } = readVectors<{
 }>('handshakes');
 
 /** A node as the vector has it, with the keys, the nonce and the memory that it says. */
-function contextOf(own: SideVector, other: SideVector, { group, secret }: HandshakeVector): HandshakeContext {
+function contextOf(own: SideVector, other: SideVector, { group, noise }: HandshakeVector): HandshakeContext {
   const peerKeys = new PeerKeyCache(() => bytesOfHex(own.exchangeSeed as string));
   if (own.remembers)
     peerKeys.remember(parseContactId(other.contact.id), bytesOfHex(other.exchangeKey as string));
@@ -61,7 +60,7 @@ function contextOf(own: SideVector, other: SideVector, { group, secret }: Handsh
     nonce: () => bytesOfHex(own.nonce),
     identity: own.seed === undefined ? undefined : new Identity(bytesOfHex(own.seed)),
     requiresIdentity: false,
-    secrets: new GroupSecrets(secret === undefined ? [] : bytesOfHex(secret)),
+    secrets: new GroupSecrets(noise === undefined ? [] : bytesOfHex(noise.secret)),
     peerKeys,
     seenNonces: new SeenNonces(),
     onSignature: () => {},
@@ -70,7 +69,8 @@ function contextOf(own: SideVector, other: SideVector, { group, secret }: Handsh
 
 describe('vectors of handshakes', () => {
   for (const vector of handshakes) {
-    const { name, dialler, dialled, transcript, byId, secret } = vector;
+    const { name, dialler, dialled, transcript, byId, noise } = vector;
+    const noiseHash = noise && bytesOfHex(noise.hash);
 
     it(`match what both sides send and accept: ${name}`, () => {
       const a = new Handshake(
@@ -79,6 +79,7 @@ describe('vectors of handshakes', () => {
         byId ? parseContactId(dialled.contact.id) : undefined,
       );
       const b = new Handshake(contextOf(dialled, dialler, vector), false, undefined);
+      if (noiseHash) for (const side of [a, b]) Object.assign(side, { isEncrypted: true, noiseHash });
       const [helloOfA, helloOfB] = [bytesOfHex(dialler.hello), bytesOfHex(dialled.hello)];
       expect(hexOf(a.makeHello())).to.equal(dialler.hello);
       expect(b.receiveHello(decode(helloOfA) as Hello, helloOfA)).to.equal(undefined);
@@ -96,12 +97,14 @@ describe('vectors of handshakes', () => {
     });
 
     it(`give the intermediate values: ${name}`, () => {
-      expect(hexOf(transcriptOf(bytesOfHex(dialler.hello), bytesOfHex(dialled.hello)))).to.equal(transcript);
-      for (const [own, other, role] of [
-        [dialler, dialled, 'dialler'],
-        [dialled, dialler, 'dialled'],
+      expect(hexOf(transcriptOf(bytesOfHex(dialler.hello), bytesOfHex(dialled.hello), noiseHash))).to.equal(
+        transcript,
+      );
+      for (const [own, other] of [
+        [dialler, dialled],
+        [dialled, dialler],
       ] as const) {
-        const { identity, secret: ofSecret } = own.proof ?? {};
+        const { identity } = own.proof ?? {};
         if (identity?.how === 'signed') {
           const [key, message, bytes] = [own.publicKey, identity.message, identity.bytes] as string[];
           expect(
@@ -122,10 +125,6 @@ describe('vectors of handshakes', () => {
           expect(hexOf(keyedHash(bytesOfHex(shared as string), bytesOfHex(message as string)))).to.equal(
             bytes,
           );
-        }
-        if (ofSecret !== undefined) {
-          const proof = secretProof(bytesOfHex(secret as string), role, bytesOfHex(transcript));
-          expect(hexOf(proof)).to.equal(ofSecret.bytes);
         }
       }
     });
