@@ -38,6 +38,8 @@ function importsOf(source: string): Import[] {
 function targetOf(from: string, specifier: string): string {
   if (specifier === '#platform') return 'src/base/platform/platform.ts';
   if (specifier === '#listening') return 'src/dht/kademlia/listening.ts';
+  if (specifier === '#aes') return 'src/net/cipher/aes.ts';
+  if (specifier === '#cipher') return 'src/net/cipher/load.ts';
   if (specifier === '#serving' || specifier === '#claiming') return `src/node/${specifier.slice(1)}.ts`;
   if (specifier.startsWith('.')) return posix.join(posix.dirname(from), specifier).replace(/\.js$/, '.ts');
   if (specifier.startsWith('node:')) return specifier;
@@ -77,7 +79,7 @@ const reserved =
 /** The parts of a folder, from the bottom up. docs/contributing/architecture.md says what each holds. */
 const layers = {
   'src/': 'base io net dht node index plugin sources cluster client control resolve actors testing agent cli',
-  'src/dht/': `times warnings contact-input seed join-report options own-node arbitration events reports
+  'src/dht/': `times warnings contact-input seed join-report options gate own-node arbitration events reports
     kademlia entities features requests`,
   'src/dht/kademlia/':
     'liveness routing bridges lookup majority deps join find-node hooks listening session-host kademlia',
@@ -126,6 +128,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       'src/plugin.ts',
       'src/io/sockets/',
       'src/base/platform/descriptors.ts',
+      'src/net/cipher/aes.ts',
     ),
   ],
   'clusters, actors, the resolver and the client load nothing of a node, nor of each other': [

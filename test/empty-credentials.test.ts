@@ -108,6 +108,6 @@ describe('the configuration of an agent', () => {
   it('prefers DISGOVER_SECRET to secret_file in the file', () =>
     withFile('secret_file = "absent"', async (file) => {
       const { options } = await ofAgent({ file, environment: { DISGOVER_SECRET: SECRET } });
-      expect(options.node.secret).to.deep.equal(new Uint8Array(32).fill(7));
+      expect(options.node.secret).to.deep.equal([new Uint8Array(32).fill(7)]);
     }));
 });

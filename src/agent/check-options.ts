@@ -1,9 +1,13 @@
 // Refuses the options of `startAgent` and `agent.reload` that an agent would ignore or misread.
 
+import { DisgoverError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { badOption, checkInteger } from '../base/option-checks.js';
 import { checkOptions, type Kinds } from '../base/option-kinds.js';
 import { checkOptionNames } from '../base/option-names.js';
+import { isGated, whyGateIsNeeded } from '../dht/gate.js';
+import type { DisgoverOptions } from '../dht/options.js';
+import { GroupSecrets } from '../net/session/group-secrets.js';
 import { checkScopes } from './http/guards/tokens.js';
 import type { HttpOptions } from './http/options.js';
 import type { AgentOptions } from './interface.js';
@@ -78,4 +82,19 @@ function checkHttp(where: string, http: HttpOptions): void {
       throw badOption(`${where}.tokens: each needs a token and scopes`);
     checkScopes(token.scopes, (i) => `${where}.tokens: scopes[${i}]`);
   }
+}
+
+/** Tokens guard only HTTP. Says how a program could get past them if the node has no secret. */
+export function wayPastTokens(
+  { transport }: DisgoverOptions,
+  http: HttpOptions | undefined,
+): string | undefined {
+  const isOpen = Boolean(http?.tokens?.length) && ![transport].flat().every(isGated);
+  return isOpen ? "the port of this agent's node, which tokens do not guard," : undefined;
+}
+
+/** @throws DisgoverError `ERR_INSECURE_BIND`, and as `GroupSecrets`. */
+export function checkTokensGuard(node: DisgoverOptions, http: HttpOptions): void {
+  const way = new GroupSecrets(node.secret).isUndecided ? wayPastTokens(node, http) : undefined;
+  if (way !== undefined) throw new DisgoverError('INSECURE_BIND', whyGateIsNeeded(way));
 }

@@ -68,7 +68,7 @@ export interface Agent extends AgentDeps {
   /**
    * Applies the options that can change while the agent runs: addresses of seeds, the secret, the `tls` of
    * transports that have one, `services` if given, and all HTTP options except the address and `headerBytes`.
-   * Sources of seeds need a restart. Resolves when the services are registered, and never rejects.
+   * A secret or tokens that are left out stay: `'none'` and `[]` end them. Sources of seeds need a restart. Resolves when the services are registered, and never rejects.
    * @throws DisgoverError; some options may already have changed.
    */
   reload(options: Pick<AgentOptions, 'node' | 'http' | 'services'>): Promise<void>;

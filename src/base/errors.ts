@@ -167,6 +167,7 @@ export const faultCodes = [
   'SHUTTING_DOWN',
   'BAD_TOKEN',
   'INSECURE_BIND',
+  'PROTECTION_DROPPED',
   'REVISION_GONE',
   'TOO_MANY_WATCHERS',
 
@@ -345,6 +346,7 @@ const allowedIn: Readonly<Record<'close' | 'error', ReadonlySet<string>>> = {
     'ID_KEY_MISMATCH',
     'BAD_SIGNATURE',
     'BAD_SECRET',
+    'INSECURE_BIND',
     'REPLAYED_HELLO',
     'PROOF_REQUIRED',
     'NOT_ADMITTED',
@@ -377,6 +379,7 @@ export const SAID_BY_PEER = 'said by the peer';
 /** Advice for the refusals that the application can do something about. */
 const remedies: Partial<Record<FaultCode, string>> = {
   BAD_SECRET: 'its group has another secret, or this node gives none: see the option `secret`',
+  INSECURE_BIND: 'it has no secret, and so refuses connections through a proxy: see the option `secret`',
   GROUP_MISMATCH: 'it belongs to another group: see the option `group`',
   KEY_REQUIRED: 'it requires a node with a key: leave out the option `id`, or give `identity`',
   TLS_REQUIRED: 'it requires encrypted links: see the option `tls`',
@@ -413,13 +416,23 @@ export function detailOf({ fault, message }: DisgoverError): string {
   return message.slice(fault.length + 2);
 }
 
-/** Quotes untrusted text for a message: escapes control characters and cuts it to `most` characters. */
-export function quote(text: string, most = 64): string {
+/** Quotes untrusted text for a message: escapes control characters, hides what may be secret in a URL, and cuts it to `most` characters. */
+export function quote(given: string, most = 64): string {
+  const text = withoutCredentials(given);
   const shown = JSON.stringify(text.length > most ? `${text.slice(0, most)}…` : text);
   return shown.replace(
     /[\u007f-\u009f\u2028\u2029]/g,
     (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
+}
+
+/** Replaces the user, the password and the query of a URL. It need not be valid, so a password may have any character. */
+export function withoutCredentials(text: string): string {
+  const start = text.indexOf('://') + 3;
+  if (start < 3) return text;
+  const [at, query] = [text.lastIndexOf('@'), text.indexOf('?', start)];
+  const place = text.slice(Math.max(start, at + 1), query < 0 ? undefined : query);
+  return `${text.slice(0, start)}${at < start ? '' : '…@'}${place}${query < 0 ? '' : '?…'}`;
 }
 
 /** Quotes a thrown value. It never throws, even if the value cannot be converted to a string. */

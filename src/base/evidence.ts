@@ -25,6 +25,7 @@ const EVIDENCE_BY_CODE: Partial<Record<FaultCode, Evidence>> = {
 
   BAD_ADVERTISE: 'rejects',
   BAD_SECRET: 'rejects',
+  INSECURE_BIND: 'rejects',
   KEY_REQUIRED: 'rejects',
   TLS_REQUIRED: 'rejects',
   VERSION_MISMATCH: 'rejects',

@@ -19,7 +19,7 @@ export interface SeedCensus {
 }
 
 const REFUSALS =
-  /^ERR_(?:BAD_(?:SECRET|ADVERTISE)|KEY_REQUIRED|TLS_REQUIRED|TLS_FAILED|NOT_ADMITTED|(?:GROUP|VERSION|CLUSTER)_MISMATCH)$/;
+  /^ERR_(?:BAD_(?:SECRET|ADVERTISE)|INSECURE_BIND|KEY_REQUIRED|TLS_REQUIRED|TLS_FAILED|NOT_ADMITTED|(?:GROUP|VERSION|CLUSTER)_MISMATCH)$/;
 
 /** Whether the error means that a node is running, but refuses this one until a setting is changed. */
 export function isRefusal(error: { readonly code: string } | undefined): boolean {

@@ -34,6 +34,7 @@ const commands: readonly [name: string, summary: string, load: () => Promise<{ d
   ['where', 'find the replica group that is responsible for a name', () => import('./commands/where.js')],
   ['doctor', 'explain why a node joins or does not join', () => import('./commands/doctor.js')],
   ['reload', 'make the agent read its configuration again', () => import('./commands/reload.js')],
+  ['secret', 'make the secret of a new group', () => import('./commands/secret.js')],
   ['backup', 'copy the data and the keys of an agent', () => import('./commands/backup.js')],
   ['arbiter', 'check an arbiter that you have written', () => import('./commands/arbiter.js')],
   ['hops', 'measure what lookups cost in a simulated network', () => import('./commands/hops.js')],

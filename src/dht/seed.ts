@@ -183,7 +183,7 @@ function badSeed(text: string, reason: string): DisgoverError {
   return new DisgoverError('BAD_SEED', `${quoteSeed(text)}: ${reason}`);
 }
 
-/** Messages end up in logs, so they leave out a password. */
+/** `quote` hides a password only after a scheme, which a seed may lack. */
 function quoteSeed(text: string): string {
-  return quote(text.replace(/^([a-z][a-z0-9+-]*:\/\/)?.*@/is, '$1…@'));
+  return quote(text.includes('://') ? text : text.replace(/^.*@/s, '…@'));
 }

@@ -1,18 +1,15 @@
 // Reads and writes a node's key file, and reads a group's secrets. Node only. The key format is that of
 // `openssl genpkey -algorithm ed25519`: PKCS #8 (RFC 8410 §7) in PEM (RFC 7468 §10).
 
-import { randomUUID } from 'node:crypto';
-import { link, stat, unlink, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { stat } from 'node:fs/promises';
 import { DisgoverError, quote } from '../base/errors.js';
 import { Identity } from '../base/identity/identity.js';
 import { limits } from '../base/limits.js';
 import { checkOptions } from '../base/option-kinds.js';
 import { decodeText } from './files/decode-text.js';
 import { isMountedSecret } from './files/mounted-secret.js';
-import { reasonOf } from './files/read-file.js';
+import { createPrivateFile, OWNER_ALONE } from './files/private-file.js';
 import { readSecretFile } from './files/read-secret-file.js';
-import { syncFolder } from './files/sync-folder.js';
 import { CUT_OFF, hasIncompleteBlock, pemOf } from './sockets/pem.js';
 
 export interface KeyFileOptions {
@@ -29,7 +26,6 @@ const otherForms: readonly (readonly [label: string, advice: string])[] = [
   ['ENCRYPTED', 'it is encrypted: openssl pkey -in FILE -out PLAIN-FILE'],
   ['OPENSSH', 'it is a key of OpenSSH: openssl genpkey -algorithm ed25519 makes one for a node'],
 ];
-const OWNER_ALONE = 0o600;
 const OTHERS = 0o077;
 
 /**
@@ -59,20 +55,7 @@ export async function loadIdentity(path: string, options: KeyFileOptions = {}): 
 export async function saveIdentity(identity: Identity, path: string): Promise<void> {
   const der = Buffer.concat([PREFIX, identity.exportSeed()]);
   const text = `-----BEGIN PRIVATE KEY-----\n${der.toString('base64')}\n-----END PRIVATE KEY-----\n`;
-  // Write a temporary file in the same folder first, so that no process reads half a key.
-  const temporary = `${path}.${randomUUID()}.tmp`;
-  try {
-    try {
-      await writeFile(temporary, text, { flag: 'wx', mode: OWNER_ALONE, flush: true });
-      await link(temporary, path); // unlike `rename`, this fails if the file exists
-    } finally {
-      await unlink(temporary).catch(() => {});
-    }
-    await syncFolder(dirname(path));
-  } catch (cause) {
-    const detail = `${quote(path)} cannot be written: ${reasonOf(cause)}`;
-    throw new DisgoverError('KEY_FILE_UNREADABLE', detail, { cause });
-  }
+  await createPrivateFile(path, text);
 }
 
 /**
@@ -96,28 +79,20 @@ export async function openIdentity(path: string, options: KeyFileOptions = {}): 
 }
 
 /**
- * Reads 1 to 4 secrets for the option `secret`. Each line holds 32 bytes in base64. Empty lines and lines
- * that start with `#` are skipped.
+ * Reads 1 to 4 secrets for the option `secret`. Each line holds 32 bytes in base64, or the word `none`, which becomes `null` and
+ * lets nodes without a secret in. Empty lines and lines that start with `#` are skipped.
  * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE` with a `cause`; `ERR_BAD_KEY` for a bad line or count.
  */
-export function loadSecrets(path: string, options: KeyFileOptions = {}): Promise<Uint8Array[]> {
-  return readSecrets(path, options, secretOf);
+export function loadSecretRing(path: string, options: KeyFileOptions = {}): Promise<(Uint8Array | null)[]> {
+  return readSecrets(path, options, (text, where) => (text === 'none' ? null : secretOf(text, where)));
 }
 
-/**
- * As `loadSecrets`, but the line `none` becomes `null`, which also lets nodes without a secret in. A running
- * group needs it to introduce or remove its secret.
- * @throws DisgoverError as `loadSecrets`.
- */
-export async function loadSecretRing(
-  path: string,
-  options: KeyFileOptions = {},
-): Promise<(Uint8Array | null)[]> {
-  const ring = await readSecrets(path, options, (text, where) =>
-    text === 'none' ? null : secretOf(text, where),
-  );
-  if (ring.some((secret) => secret !== null)) return ring;
-  throw new DisgoverError('BAD_KEY', `${quote(path)}: need a secret beside "none"`);
+/** As `loadSecretRing`, for a group that must never be open: it refuses the word `none`. @throws as `loadSecretRing`. */
+export function loadSecrets(path: string, options: KeyFileOptions = {}): Promise<Uint8Array[]> {
+  return readSecrets(path, options, (text, where) => {
+    if (text !== 'none') return secretOf(text, where);
+    throw new DisgoverError('BAD_KEY', `${where}: "none" lets everyone in, so only loadSecretRing reads it`);
+  });
 }
 
 async function readSecrets<Secret>(

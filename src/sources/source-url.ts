@@ -1,5 +1,6 @@
 // Helpers for source URLs, which carry their options in the query.
 
+import { isLoopback } from '../base/address/host.js';
 import { DisgoverError, quote } from '../base/errors.js';
 import { checkInteger } from '../base/option-checks.js';
 import { unknownName } from '../base/option-names.js';
@@ -50,10 +51,14 @@ export function checkScheme(where: string, scheme: unknown): void {
 }
 
 export function badSource(text: string, why: string): DisgoverError {
-  return new DisgoverError('BAD_SOURCE', `${quote(withoutPassword(text))}: ${why}`);
+  return new DisgoverError('BAD_SOURCE', `${quote(text)}: ${why}`);
 }
 
-/** Error messages may be logged, so they must not contain credentials. */
-function withoutPassword(text: string): string {
-  return text.replace(/^([a-z0-9+.-]+:\/\/)[^/?#]*@/i, '$1…@');
+/** Others on the way could read a token. @throws DisgoverError `ERR_BAD_SOURCE`. */
+export function checkMaySendToken(source: string, host: string, isEncrypted: boolean, advice: string): void {
+  if (isEncrypted || isLoopback(host.replace(/^\[(.*)\]$/, '$1'))) return;
+  throw new DisgoverError(
+    'BAD_SOURCE',
+    `${source}: a token would travel to ${host} in clear text: ${advice}`,
+  );
 }

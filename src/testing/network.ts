@@ -24,7 +24,10 @@ export type DialFailure = (typeof dialFailures)[number];
 export interface SimulatedNetworkOptions {
   /** The one-way latency of a frame. A dial takes one round trip. Default 10. */
   readonly latencyMs?: Latency;
-  /** The share of frames that are lost, from 0 to 1. Dials are not affected. Default 0. */
+  /**
+   * The share of transmissions that are lost, from 0 to 1. As with TCP, the frame is sent again, and later ones wait for it.
+   * Dials are not affected. Default 0.
+   */
   readonly loss?: number;
   /**
    * How a dial fails across a partition or a cut, and to a host that has crashed silently. With `hang-up`, an open
@@ -44,13 +47,16 @@ export interface NetworkCounts {
   /** Frames sent, including lost ones. */
   readonly frames: number;
   readonly bytes: number;
-  /** Frames dropped by random loss, a partition or a frozen host. */
+  /** Frames that did not get through at once, because of random loss, a partition or a frozen host. */
   readonly lost: number;
 }
 
+/** The pauses before a lost frame is sent again, as in Linux. After the last attempt, the link carries nothing more. */
+const RETRANSMISSION_MS = [200, 400, 800, 1_600];
+
 /**
  * The network for `memory({ network, host })`. Nodes that should fail independently need different hosts.
- * Each direction of a link keeps its frames in order. Every arrival is a separate event, even at latency 0.
+ * Each direction of a link keeps its frames in order, and never skips one. Every arrival is a separate event, even at latency 0.
  */
 export class SimulatedNetwork implements MemoryNetwork {
   /** The listener at each `host:port`; one entry for each transport that listens. */
@@ -148,7 +154,7 @@ export class SimulatedNetwork implements MemoryNetwork {
     return this.#host(host);
   }
 
-  /** Drops frames and dials between the groups, until `heal` or a call of the returned function. */
+  /** Blocks frames and dials between the groups, until `heal` or a call of the returned function. */
   partition(...groups: readonly Iterable<string>[]): () => void {
     const sets = groups.map((group) => new Set(group));
     const ends = sets.flatMap((from) => sets.filter((to) => to !== from).map((to) => this.cut(from, to)));
@@ -164,7 +170,7 @@ export class SimulatedNetwork implements MemoryNetwork {
     return () => this.#cuts.delete(cut);
   }
 
-  /** Ends every partition and cut. Dropped frames stay lost. */
+  /** Ends every partition and cut. A link that could not deliver a frame for 3 seconds stays silent. */
   heal(): void {
     this.#cuts.clear();
   }
@@ -280,15 +286,36 @@ export class SimulatedNetwork implements MemoryNetwork {
     }
     const unusedMs = this.#runtime.now() - Math.max(from.lastArrivalMs, from.other.lastArrivalMs);
     if (unusedMs >= this.idleTimeoutMs) from.isDropped = from.other.isDropped = true;
-    const isLost =
-      from.local.at.isFrozen ||
-      this.#isCut(from) ||
-      (frame !== undefined && this.loss > 0 && this.#random() < this.loss);
-    if (!isLost) this.#depart(from, () => this.#arrive(from.other, frame));
-    else if (frame !== undefined) this.#counts.lost++;
+    if (from.backlog === undefined && !this.#isLost(from, frame))
+      this.#depart(from, () => this.#arrive(from.other, frame));
+    else this.#holdBack(from, frame);
     if (this.#atCut === 'hang-up' && frame !== undefined && this.#isCut(from))
       this.#depart(from.other, () => this.#arrive(from, undefined));
   };
+
+  #isLost(from: SimulatedWire, frame: Uint8Array | undefined): boolean {
+    if (from.local.at.isFrozen || this.#isCut(from)) return true;
+    return frame !== undefined && this.loss > 0 && this.#random() < this.loss;
+  }
+
+  #holdBack(from: SimulatedWire, frame: Uint8Array | undefined): void {
+    if (frame !== undefined) this.#counts.lost++;
+    if (from.isDropped) return;
+    if (from.backlog === undefined) this.#retransmitLater(from, 0);
+    from.backlog ??= [];
+    from.backlog.push(frame);
+  }
+
+  #retransmitLater(from: SimulatedWire, attempt: number): void {
+    from.retransmission = this.#runtime.setTimer(RETRANSMISSION_MS[attempt] as number, () => {
+      const backlog = from.backlog ?? [];
+      const isLost = this.#isLost(from, backlog[0]);
+      if (isLost && attempt + 1 < RETRANSMISSION_MS.length) return this.#retransmitLater(from, attempt + 1);
+      from.backlog = undefined;
+      if (isLost) from.isDropped = true;
+      else for (const frame of backlog) this.#depart(from, () => this.#arrive(from.other, frame));
+    });
+  }
 
   /** Hands the wire to the listener, if there is one. */
   #accept(far: SimulatedWire): void {

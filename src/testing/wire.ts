@@ -1,6 +1,7 @@
 // One end of a simulated connection. The network decides when and whether its frames arrive.
 
 import type { MemoryAddress as Address, Wire, WireEnd } from '../base/contracts/memory-network.js';
+import type { Timer } from '../base/contracts/runtime.js';
 import type { SimulatedHost } from './host.js';
 
 /** Sends a frame to the other end. `undefined` signals that this end has closed. */
@@ -21,8 +22,11 @@ export class SimulatedWire implements Wire {
   lastArrivalMs = 0;
   /** Whether the host has taken the connection. A paused process attaches its link later. */
   isAccepted = false;
-  /** Whether the link has outlasted the network's `idleTimeoutMs`. */
+  /** Whether nothing that this end sends arrives any more. */
   isDropped = false;
+  /** A lost frame that waits to be sent again, and those behind it. `undefined` stands for the close. */
+  backlog: (Uint8Array | undefined)[] | undefined;
+  retransmission: Timer | undefined;
   attached: WireEnd | undefined;
   hasEnded = false;
   readonly #carry: Carry;
@@ -46,7 +50,8 @@ export class SimulatedWire implements Wire {
   end(): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    if (!this.other.hasEnded) this.#carry(this, undefined);
+    if (this.other.hasEnded) for (const end of [this, this.other]) end.retransmission?.cancel();
+    else this.#carry(this, undefined);
     this.local.at.wires.delete(this);
   }
 
@@ -60,7 +65,12 @@ export class SimulatedWire implements Wire {
   arrive(frame: Uint8Array | undefined): void {
     if (frame === undefined) this.break();
     else if (!this.hasEnded) this.attached?.onFrame(frame);
-    // The peer missed the close because of a partition. Repeat it, like a TCP reset.
-    else if (!this.other.hasEnded) this.#carry(this, undefined);
+    else if (!this.other.hasEnded) this.#reset();
+  }
+
+  /** The peer has missed the close because of a partition. */
+  #reset(): void {
+    this.isDropped = false;
+    this.#carry(this, undefined);
   }
 }

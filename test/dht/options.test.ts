@@ -49,7 +49,7 @@ describe('resolveOptions', () => {
 
     it('has no secret, and asks for none', () => {
       const { secrets } = resolve();
-      expect([secrets.prover(), secrets.isRequired]).to.deep.equal([undefined, false]);
+      expect([secrets.first(), secrets.isRequired]).to.deep.equal([undefined, false]);
     });
 
     it('has a logger and metrics to call, which do not fail', () => {
@@ -230,8 +230,8 @@ describe('resolveOptions', () => {
   it('takes a secret as bytes, as their base64, and as a list', () => {
     const bytes = new Uint8Array(32).fill(7);
     for (const secret of [bytes, Buffer.from(bytes).toString('base64'), [bytes], [bytes, null]])
-      expect(resolve({ secret }).secrets.prover()).to.be.a('function');
-    expect(resolve({ secret: [null, bytes] }).secrets.prover()).to.equal(undefined);
+      expect(resolve({ secret }).secrets.first()).to.deep.equal(bytes);
+    expect(resolve({ secret: [null, bytes] }).secrets.first()).to.equal(undefined);
   });
 
   it('takes several transports of different names', () => {

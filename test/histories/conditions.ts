@@ -4,15 +4,16 @@ import type { DialFailure } from '../../src/testing/index.js';
 import { chooser, oneIn } from '../support/choose.js';
 import { type Effect, effects, faults } from './faults.js';
 
-/** Options of `SimulatedNetwork`, and the kind of fault for each effect. What a saved history lacks has its default. */
+/** Options of `SimulatedNetwork`, the kind of fault for each effect, and the group's secret. What a saved history lacks has its default. */
 export interface Conditions extends Partial<Record<Effect, string>> {
   /** `refused` only in histories of owners. A find takes a refused connection for the exit of its host. */
   readonly cuts?: DialFailure;
   readonly closedPorts?: DialFailure;
   readonly idleTimeoutMs?: number;
+  readonly hasSecret?: boolean;
 }
 
-/** In half of the networks, an exited node looks like one that is cut off. A third drop idle links. */
+/** In half of the networks, an exited node looks like one that is cut off. A third drop idle links, and half encrypt. */
 export function conditionsOf(seed: number): Conditions {
   const choose = chooser(seed + 0.25e9);
   const cuts = choose(['silent', 'error', 'hang-up'] as const);
@@ -21,5 +22,6 @@ export function conditionsOf(seed: number): Conditions {
     closedPorts: choose(['refused', cuts]),
     ...(oneIn(choose, 3) && { idleTimeoutMs: 70_000 }),
     ...Object.fromEntries(effects.map((effect) => [effect, choose(Object.keys(faults[effect]))])),
+    hasSecret: oneIn(choose, 2),
   };
 }

@@ -13,6 +13,8 @@ export type Print = (line: string) => void;
 export abstract class Scene<Played extends History = History, Host = never> {
   readonly history: Played;
   readonly group: SimulatedGroup;
+  /** Options of every node. */
+  readonly secret: { readonly secret?: Uint8Array };
   readonly runtime: VirtualRuntime;
   readonly network: SimulatedNetwork;
   /** `exact` counts the checks in which the model allowed only one outcome. */
@@ -29,8 +31,9 @@ export abstract class Scene<Played extends History = History, Host = never> {
     this.history = history;
     this.#print = print;
     const latencyMs = (random: () => number) => 2 + 6 * random();
-    const { cut: _cut, pause: _pause, slow: _slow, ...ofNetwork } = history.conditions ?? {};
-    this.group = new SimulatedGroup(history.seed, {}, { latencyMs, ...ofNetwork });
+    const { cut: _cut, pause: _pause, slow: _slow, hasSecret, ...ofNetwork } = history.conditions ?? {};
+    this.secret = hasSecret ? { secret: new Uint8Array(32).fill(1) } : {};
+    this.group = new SimulatedGroup(history.seed, this.secret, { latencyMs, ...ofNetwork });
     this.runtime = this.group.runtime;
     this.network = this.group.network;
     this.#startedAt = this.now;

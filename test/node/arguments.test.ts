@@ -80,9 +80,7 @@ describe('the arguments of the application', () => {
   it('are refused if setSecret gets no secret', () =>
     withNodes(1, async (_nodes, node) => {
       const { message } = expectThrowsCode(() => node?.setSecret(undefined as never), 'ERR_BAD_OPTION');
-      expect(message).to.contain(
-        'secret: 32 bytes, their base64, or a list of these, [] for none; got undefined',
-      );
+      expect(message).to.contain("secret: 32 bytes, their base64, a list of these, or 'none'; got undefined");
     }));
 
   it('may include a logger and metrics that throw', () => {

@@ -102,7 +102,7 @@ describe('an extension that admits peers', () => {
   it('is asked after the option `admit`', async () => {
     const nodes = new SimulatedGroup(1);
     await nodes.run(async () => {
-      const inside = await nodes.start('inside', [], { admit: () => false });
+      const inside = await nodes.start('inside', [], { admit: () => false, requireIdentity: false });
       const door = new Doorkeeper(inside);
       door.others = 'member';
       const outside = await nodes.start('outside', ['inside']);

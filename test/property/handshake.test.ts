@@ -5,7 +5,7 @@ import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { encode } from '../../src/base/wire/encode.js';
 import type { Message } from '../../src/base/wire/messages.js';
-import { Shaking, type ShakingOptions, shake } from '../support/handshakes.js';
+import { Shaking, shake } from '../support/handshakes.js';
 import { idBytesOf, idOf } from '../support/ids.js';
 import { addressOf, freshNonce, type PeerOptions, SessionNetwork } from '../support/sessions.js';
 import { sized } from '../support/size.js';
@@ -13,12 +13,6 @@ import { sized } from '../support/size.js';
 const secret = new Uint8Array(32).fill(7);
 /** Seeds, so that a failure replays: keys are made of them. */
 const identities = [1, 2].map((byte) => new Identity(new Uint8Array(32).fill(byte)));
-
-const kinds: readonly [string, ShakingOptions][] = [
-  ['with keys', { requiresIdentity: true }],
-  ['with keys and a secret', { requiresIdentity: true, secret }],
-  ['with a secret alone', { secret }],
-];
 
 const mutation = fc.record({
   frame: fc.constantFrom('helloOfDialler', 'helloOfDialled', 'proofOfDialler', 'proofOfDialled'),
@@ -28,47 +22,40 @@ const mutation = fc.record({
   haveMet: fc.boolean(),
 });
 
-function pairOf(options: ShakingOptions): { a: Shaking; b: Shaking } {
-  const [first, second] = options.requiresIdentity ? identities : [];
-  return {
-    a: new Shaking('a', { ...options, identity: first }),
-    b: new Shaking('b', { ...options, identity: second }),
-  };
+function pair(): { a: Shaking; b: Shaking } {
+  const [a, b] = ['a', 'b'].map(
+    (name, i) => new Shaking(name, { requiresIdentity: true, identity: identities[i] }),
+  );
+  return { a, b } as { a: Shaking; b: Shaking };
 }
 
-describe('a tampered handshake', () => {
-  for (const [kind, options] of kinds) {
-    context(`between nodes ${kind}`, () => {
-      it('fails when any byte of HELLO or PROOF is changed', () => {
-        fc.assert(
-          fc.property(mutation, ({ frame: which, at, flipped, haveMet }) => {
-            const { a, b } = pairOf(options);
-            if (haveMet) shake(a, b);
-            const { dialler, dialled } = shake(a, b, {
-              [which]: (frame: Uint8Array) => {
-                const mutated = frame.slice();
-                const index = Math.floor(at * frame.length);
-                mutated[index] = (mutated[index] as number) ^ flipped;
-                return mutated;
-              },
-            });
-            // A forged PROOF is refused where it arrives; a forged HELLO spoils the proofs of both sides.
-            if (which !== 'proofOfDialled') expect(dialled.isSatisfied, 'dialled').to.equal(false);
-            if (which !== 'proofOfDialler') expect(dialler.isSatisfied, 'dialler').to.equal(false);
-          }),
-          { numRuns: sized(80, 400) },
-        );
-      });
-    });
-  }
+describe('a handshake between nodes with keys', () => {
+  it('fails when any byte of HELLO or PROOF is changed', () => {
+    fc.assert(
+      fc.property(mutation, ({ frame: which, at, flipped, haveMet }) => {
+        const { a, b } = pair();
+        if (haveMet) shake(a, b);
+        const { dialler, dialled } = shake(a, b, {
+          [which]: (frame: Uint8Array) => {
+            const mutated = frame.slice();
+            const index = Math.floor(at * frame.length);
+            mutated[index] = (mutated[index] as number) ^ flipped;
+            return mutated;
+          },
+        });
+        // A forged PROOF is refused where it arrives; a forged HELLO spoils the proofs of both sides.
+        if (which !== 'proofOfDialled') expect(dialled.isSatisfied, 'dialled').to.equal(false);
+        if (which !== 'proofOfDialler') expect(dialler.isSatisfied, 'dialler').to.equal(false);
+      }),
+      { numRuns: sized(80, 400) },
+    );
+  });
 
   it('succeeds on both sides when no byte is changed', () => {
-    for (const [, options] of kinds) {
-      const { a, b } = pairOf(options);
-      for (let i = 0; i < 2; i++) {
-        const { dialler, dialled } = shake(a, b);
-        expect([dialler.isSatisfied, dialled.isSatisfied]).to.deep.equal([true, true]);
-      }
+    const { a, b } = pair();
+    for (let i = 0; i < 2; i++) {
+      const { dialler, dialled } = shake(a, b);
+      expect([dialler.isSatisfied, dialled.isSatisfied]).to.deep.equal([true, true]);
     }
   });
 });
@@ -83,14 +70,10 @@ describe('a session whose peer never proves its identity', () => {
   /** Frames in any order; of HELLO and PROOF more than of others, so that many get far. */
   const frame: fc.Arbitrary<Uint8Array> = fc.oneof(
     { weight: 4, arbitrary: fc.boolean().map((asks) => encodedHello(asks)) },
-    { weight: 2, arbitrary: hash.map((secret) => encoded({ type: 'proof', secret })) },
+    { weight: 2, arbitrary: fc.constant(encoded({ type: 'proof' })) },
     {
       weight: 2,
-      arbitrary: fc
-        .tuple(hash, fc.option(hash))
-        .map(([bytes, secret]) =>
-          encoded({ type: 'proof', identity: { how: 'keyed', bytes }, ...(secret && { secret }) }),
-        ),
+      arbitrary: hash.map((bytes) => encoded({ type: 'proof', identity: { how: 'keyed', bytes } })),
     },
     {
       weight: 2,
@@ -112,6 +95,7 @@ describe('a session whose peer never proves its identity', () => {
     { weight: 1, arbitrary: fc.nat(9).map((requestId) => encoded({ type: 'pong', requestId })) },
     { weight: 1, arbitrary: noise },
     { weight: 1, arbitrary: noise.map((bytes) => Uint8Array.of(0x02, ...bytes)) },
+    { weight: 1, arbitrary: noise.map((bytes) => Uint8Array.of(0x04, ...bytes)) },
   );
 
   function encoded(message: Message): Uint8Array {
@@ -130,13 +114,12 @@ describe('a session whose peer never proves its identity', () => {
       key: stranger.publicKey,
       exchangeKey,
       ...(isRemembering && { remembered: exchangeKey }),
-      provesSecret: true,
     });
   }
 
   const kinds: readonly [string, PeerOptions, readonly string[]][] = [
     ['that asks for no proof', {}, ['hello', 'proof', 'pong', 'nodes', 'error', 'close']],
-    ['with a secret', { secret }, ['hello', 'proof', 'close']],
+    ['with a secret', { secret }, ['close']],
     ['with a hook', { admit: () => true }, ['hello', 'proof', 'close']],
   ];
   for (const [kind, options, told] of kinds) {

@@ -136,10 +136,10 @@ export class Machine {
       transport: memory({ network, host, port }),
       seeds: machines.filter((other) => other !== this).map(({ host, port }) => `memory://${host}:${port}`),
       identity: this.identity,
-      ...(this.secret && { secret: this.secret }),
       runtime: this.#process,
       logger: { debug() {}, info: write, warn: write, error: write },
       ...nodeOptions(slot),
+      ...(this.secret && { secret: this.secret }),
     };
     if (this.kind === 'agent') {
       this.#options = {

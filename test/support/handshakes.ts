@@ -5,7 +5,7 @@ import type { Identity } from '../../src/base/identity/identity.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import type { Hello, Proof } from '../../src/base/wire/messages.js';
-import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
+import { GroupSecrets } from '../../src/net/session/group-secrets.js';
 import { Handshake, type HandshakeContext } from '../../src/net/session/handshake.js';
 import { PeerKeyCache } from '../../src/net/session/peer-key-cache.js';
 import { SeenNonces } from '../../src/net/session/seen-nonces.js';
@@ -17,7 +17,6 @@ export interface ShakingOptions {
   /** The id of a node without an identity. Default that of the name. */
   readonly id?: string;
   readonly group?: string;
-  readonly secret?: SecretRing;
   readonly requiresIdentity?: boolean;
 }
 
@@ -29,7 +28,7 @@ export class Shaking {
   readonly contact: EncodedContact;
   readonly signatures: ('made' | 'checked')[] = [];
 
-  constructor(name: string, { identity, id, group = 'g', secret, requiresIdentity }: ShakingOptions = {}) {
+  constructor(name: string, { identity, id, group = 'g', requiresIdentity }: ShakingOptions = {}) {
     const random = new SeededRandom(++seeds);
     this.contact = EncodedContact.from({
       id: identity?.id ?? id ?? idOf(name),
@@ -41,7 +40,7 @@ export class Shaking {
       nonce: () => random.bytes(16),
       identity,
       requiresIdentity: requiresIdentity ?? false,
-      secrets: new GroupSecrets(secret),
+      secrets: new GroupSecrets(),
       peerKeys: new PeerKeyCache(() => random.bytes(32)),
       seenNonces: new SeenNonces(),
       onSignature: (what) => this.signatures.push(what),
@@ -62,8 +61,8 @@ export interface Passing {
   readonly proofOfDialled?: (frame: Uint8Array | undefined) => Uint8Array | undefined;
   /** Whether the dialler knows the id, or only an address. Default true. */
   readonly byId?: boolean;
-  /** Called when both HELLOs are there and no PROOF was made. */
-  readonly between?: () => void;
+  /** Noise's hash at each side, if the session is encrypted. */
+  readonly noiseHashes?: readonly [ofDialler: Uint8Array, ofDialled: Uint8Array];
 }
 
 /** How a handshake ended for one side. */
@@ -88,12 +87,13 @@ export function shake(
   const { proofOfDialler = unchanged, proofOfDialled = unchanged } = passing;
   const a = new Handshake(dialler.context, true, passing.byId === false ? undefined : dialled.contact.id);
   const b = new Handshake(dialled.context, false, undefined);
+  for (const [i, noiseHash] of passing.noiseHashes?.entries() ?? [])
+    Object.assign([a, b][i] as Handshake, { isEncrypted: true, noiseHash });
 
   const refusalOfB = hear(b, helloOfDialler(a.makeHello()));
   if (refusalOfB !== undefined) return { dialler: unheard(a), dialled: unheard(b, refusalOfB) };
   const refusalOfA = hear(a, helloOfDialled(b.makeHello()));
   if (refusalOfA !== undefined) return { dialler: unheard(a, refusalOfA), dialled: unheard(b) };
-  passing.between?.();
   const [sentByA, sentByB] = [a.makeProof(), b.makeProof()];
   return {
     dialler: believe(a, proofOfDialled(sentByB), sentByA),

@@ -9,6 +9,7 @@ import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import { encode } from '../../src/base/wire/encode.js';
 import type { Message, Nodes, Pong } from '../../src/base/wire/messages.js';
+import { Channel } from '../../src/net/cipher/channel.js';
 import { Receiver } from '../../src/net/rpc/receive.js';
 import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
 import { PeerKeyCache } from '../../src/net/session/peer-key-cache.js';
@@ -108,9 +109,12 @@ export class SessionPeer {
     const refused = (_remote: string, refusal: Refusal) => this.refusals.push(refusal);
     const deps = { ...receiveDeps(this.contact, { refused, ...receive }), self: this };
     const receiver = new Receiver(deps);
+    const alarms = new Alarms(runtime);
+    const ofChannels = { options: { runtime, group, secrets: this.secrets }, self: this, alarms };
     this.pool = new SessionPool([this.#transport], {
       now: () => runtime.now(),
-      alarms: new Alarms(runtime),
+      alarms,
+      newChannel: (owner) => new Channel(ofChannels, owner),
       handshake: {
         own: () => this.contact,
         group,

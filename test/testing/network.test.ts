@@ -122,41 +122,47 @@ describe('SimulatedNetwork', () => {
   });
 
   describe('its loss', () => {
-    it('takes its share of frames, and leaves the others in order', async () => {
-      const world = new RawHosts({ loss: 0.3 });
+    it('delays its share of frames, and those behind them, but skips none', async () => {
+      const world = new RawHosts({ loss: 0.1 });
       const { near, atFar } = await world.pair();
-      for (let name = 0; name < 1_000; name++) near.send(bytes(`${name}`));
-      await world.runtime.advance(10);
-      // Five standard deviations around 700.
-      expect(atFar.frames.length).to.be.within(628, 772);
-      expect(atFar.frames.map(Number)).to.deep.equal(atFar.frames.map(Number).sort((a, b) => a - b));
-      expect(world.network.counts.lost).to.equal(1_000 - atFar.frames.length);
+      let late = 0;
+      for (let name = 0; name < 1_000; name++) {
+        near.send(bytes(`${name}`));
+        await world.runtime.advance(10);
+        if (atFar.frames.length <= name) late++;
+        await world.runtime.advance(3_000);
+      }
+      // Five standard deviations around 100.
+      expect(late).to.be.within(53, 147);
+      expect(atFar.frames.map(Number)).to.deep.equal([...Array(1_000).keys()]);
+      expect(world.network.counts.lost).to.equal(late);
     });
 
-    it('affects neither dials nor the close of a link', async () => {
+    it('does not affect dials, and silences a link that gets no frame through for three seconds', async () => {
       const world = new RawHosts({ loss: 1 });
       const { near, atFar } = await world.pair();
       near.send(bytes('x'));
-      near.close();
-      await world.runtime.advance(10);
-      expect(atFar).to.deep.include({ frames: [], closes: lost });
+      await world.runtime.advance(3_000);
+      world.network.loss = 0;
+      near.send(bytes('y'));
+      await world.runtime.advance(10_000);
+      expect(atFar).to.deep.include({ frames: [], closes: [] });
     });
   });
 
   describe('a partition', () => {
-    it('swallows frames until it is healed, and ends no link', async () => {
+    it('of a second only delays frames, and ends no link', async () => {
       const world = new RawHosts();
-      const { near, far, atNear, atFar } = await world.pair();
+      const { near, atFar } = await world.pair();
       world.network.partition(['a', 'x'], ['b']);
-      near.send(bytes('lost'));
-      far.send(bytes('lost'));
+      near.send(bytes('first'));
       await world.runtime.advance(1_000);
       world.network.heal();
-      near.send(bytes('there'));
-      far.send(bytes('back'));
-      await world.runtime.advance(1_000);
-      expect(atFar).to.deep.include({ frames: ['there'], closes: [] });
-      expect(atNear).to.deep.include({ frames: ['back'], closes: [] });
+      near.send(bytes('second'));
+      await world.runtime.advance(100);
+      expect(atFar.frames).to.deep.equal([]);
+      await world.runtime.advance(400);
+      expect(atFar).to.deep.include({ frames: ['first', 'second'], closes: [] });
     });
 
     it('separates every group from every other, and nobody within a group or in none', async () => {
@@ -210,7 +216,7 @@ describe('SimulatedNetwork', () => {
       const { near, far, atFar } = await world.pair();
       world.network.partition(['a'], ['b']);
       near.close();
-      await world.runtime.advance(1_000);
+      await world.runtime.advance(5_000);
       world.network.heal();
       await world.runtime.advance(1_000);
       expect(atFar.closes).to.deep.equal([]);
@@ -292,14 +298,14 @@ describe('SimulatedNetwork', () => {
       world.network.freeze('b');
       const { near, far, atNear, atFar } = await world.pair();
       near.send(bytes('question'));
-      far.send(bytes('swallowed'));
+      far.send(bytes('early'));
       await world.runtime.advance(100);
       expect(atFar.frames).to.deep.equal(['question']);
       expect(atNear).to.deep.include({ frames: [], closes: [] });
       world.network.thaw('b');
       far.send(bytes('answer'));
-      await world.runtime.advance(100);
-      expect(atNear.frames).to.deep.equal(['answer']);
+      await world.runtime.advance(200);
+      expect(atNear.frames).to.deep.equal(['early', 'answer']);
     });
   });
 

@@ -1,7 +1,7 @@
 // Validates the TLS options and converts them for node:tls.
 
 import type { SecureContext, SecureContextOptions, TlsOptions as ServerOptions } from 'node:tls';
-import { withTrustAnchors } from '../../src/io/sockets/trust-anchors.js';
+import { CLIENT_AUTH, servesPurpose, withTrustAnchors } from '../../src/io/sockets/trust-anchors.js';
 import { type CertificateEnd, checkHost, isLiteral, limits, typeName } from '../../src/plugin.js';
 import { endsOf } from './certificate-ends.js';
 import { checkPairs, checkValidity, mismatch, pems, readCertificates, readKey } from './certificates.js';
@@ -34,7 +34,7 @@ const MIN_VERSION = 'TLSv1.3';
 export function checkTls(transport: string, tls: TlsOptions, { listens }: { listens: boolean }): CheckedTls {
   const option = `${transport}: tls`;
   checkFields(option, tls, FIELDS);
-  const { requestCert = false, servername } = tls;
+  const { requestCert = tls.ca !== undefined, servername } = tls;
   checkBoolean(`${option}.requestCert`, requestCert);
   // Without `ca`, any certificate from a public authority would be accepted.
   if (requestCert && tls.ca === undefined) refuseOption(`${option}.requestCert`, 'needs tls.ca');
@@ -43,6 +43,8 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
     ...checkIdentity(option, tls, listens),
     ...checkAuthorities(option, tls),
   } as const;
+  if (listens && requestCert && tls.requestCert === undefined)
+    checkServesClients(option, context.cert as string[]);
   const authorities =
     tls.ca === undefined
       ? undefined
@@ -86,6 +88,15 @@ function checkIdentity(
   checkPairs(option, leaves, readKeys);
   for (const leaf of leaves) checkValidity(`${option}.cert`, leaf);
   return { cert: certificates, key: keys, ...(passphrase !== undefined && { passphrase }) };
+}
+
+/** A node shows its certificate when it dials, too. Its peers would refuse one that is only for servers. */
+function checkServesClients(option: string, certificates: readonly string[]): void {
+  const leaves = certificates.map((pem) => readCertificates(`${option}.cert`, pem)[0]);
+  if (leaves.some((leaf) => servesPurpose(leaf, CLIENT_AUTH))) return;
+  const why = 'it is only for servers, and with tls.ca nodes ask each other for client certificates';
+  const advice = 'add clientAuth to its extended key usage, or use a secret and set tls.requestCert to false';
+  refuseOption(`${option}.cert`, `${why}: ${advice}`);
 }
 
 function checkAuthorities(option: string, { ca }: TlsOptions): SecureContextOptions {

@@ -31,6 +31,12 @@ export function renamed(inner: Transport, name: string): Transport {
     get hasRandomPort() {
       return inner.hasRandomPort === true;
     },
+    get hosts() {
+      return inner.hosts;
+    },
+    get checksPeers() {
+      return inner.checksPeers || inner.name === 'memory';
+    },
     get certificates() {
       return inner.certificates;
     },

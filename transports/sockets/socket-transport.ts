@@ -34,6 +34,15 @@ export abstract class SocketTransport<Options extends SocketOptions> implements 
     this.#sockets.applyTrust(trust);
   }
 
+  get hosts(): readonly string[] {
+    const { listen, advertise } = this.#options;
+    return listen ? [this.boundHost, advertise.host].filter((host) => host !== undefined) : [];
+  }
+
+  get checksPeers(): boolean {
+    return this.tls?.trust.requestCert === true;
+  }
+
   get certificates(): Transport['certificates'] {
     return this.tls?.certificates;
   }
@@ -61,6 +70,10 @@ export abstract class SocketTransport<Options extends SocketOptions> implements 
 
   /** Ends the sockets and the listener. Called at most once. */
   protected abstract end(): Promise<void>;
+
+  protected get boundHost(): string | undefined {
+    return this.#options.host;
+  }
 
   protected get options(): Options {
     return this.#options;

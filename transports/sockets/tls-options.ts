@@ -16,7 +16,7 @@ export interface TlsOptions {
   readonly passphrase?: string;
   /** The authorities to trust, in PEM. They replace Node's built-in ones. */
   readonly ca?: Pem;
-  /** Requires diallers to present a certificate from `ca` (mutual TLS). Default false. */
+  /** Requires diallers to present a certificate from `ca` (mutual TLS). Default: true if `ca` is given. */
   readonly requestCert?: boolean;
   /** The name to expect in every node's certificate. Default: the dialled host. */
   readonly servername?: string;

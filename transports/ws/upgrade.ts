@@ -53,7 +53,14 @@ function isKnownHost(at: string, advertised: string | undefined): boolean {
   return isLiteral(host) || host === 'localhost' || host === advertised?.toLowerCase();
 }
 
-const forwarding = ['forwarded', 'x-forwarded-for', 'x-real-ip', 'via'];
+const forwarding = [
+  'forwarded',
+  'x-forwarded-for',
+  'x-forwarded-host',
+  'x-forwarded-proto',
+  'x-real-ip',
+  'via',
+];
 
 /** Whether the request has none of the headers that proxies add. */
 export function isDirect({ headers }: IncomingMessage): boolean {

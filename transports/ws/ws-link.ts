@@ -46,12 +46,12 @@ const systemNow = (): number => performance.now();
 export class WsLink extends MessageLink {
   /** Whether the link may stay open while it is unused. */
   mayIdle = true;
+  readonly isForwarded: boolean;
   /** The socket is paused while frames wait, so at most one chunk and one message are queued. */
   protected override readonly maxWaitingBytes = Number.POSITIVE_INFINITY;
   readonly #webSocket: WebSocket;
   readonly #socket: Socket;
   readonly #host: string;
-  readonly #isDirect: boolean;
   readonly #turn = new Turn(() => this.continueReading());
   #socketError: string | undefined;
   #isClosed = false;
@@ -75,7 +75,7 @@ export class WsLink extends MessageLink {
     });
     this.#webSocket = webSocket;
     this.#socket = socket;
-    this.#isDirect = isDirect;
+    this.isForwarded = !isDirect;
     this.#host = remoteHostOf(socket);
     ensureMasking(webSocket);
     // Incoming bytes stay in the kernel until the link is opened.
@@ -118,7 +118,7 @@ export class WsLink extends MessageLink {
   }
 
   attests(info: TransportInfo): boolean {
-    return this.#isDirect && info.type === 'ws' && isAttested(info, this.#host);
+    return !this.isForwarded && info.type === 'ws' && isAttested(info, this.#host);
   }
 
   setIdle(idle: IdleLink | undefined): void {

@@ -1,6 +1,7 @@
 // The WebSocket transport on Node. It imports the `ws` package at the first listen or dial, because that
 // takes half as long as loading the engine and a node may never need it.
-import type { Socket } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
+import type { TlsOptions } from 'node:tls';
 import type { DialOptions, Link, TransportInfo } from '../../src/plugin.js';
 import { EndedLink } from '../sockets/ended-link.js';
 import { closed } from '../sockets/open-sockets.js';
@@ -18,6 +19,20 @@ export class WsTransport extends SocketTransport<CheckedOptions> {
   #shared: SharedServer | undefined;
   #listener: WsListener | undefined;
   #listening: Promise<TransportInfo> | undefined;
+
+  override get checksPeers(): boolean {
+    const { server } = this.options;
+    if (server === undefined) return super.checksPeers;
+    // A TLS server keeps its options in these fields. Without `ca`, it accepts any certificate of a public authority.
+    const { requestCert, rejectUnauthorized, ca } = server as TlsOptions;
+    return Boolean(requestCert && rejectUnauthorized && ca);
+  }
+
+  /** A server on a pipe has none. */
+  protected override get boundHost(): string | undefined {
+    const { server, host } = this.options;
+    return server === undefined ? host : (server.address() as AddressInfo | null)?.address;
+  }
 
   protected accept(onLink: (link: Link) => void): Promise<TransportInfo> {
     const { server } = this.options;

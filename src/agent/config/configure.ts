@@ -12,6 +12,7 @@ import { checkAddresses, checkSeeds } from './addresses.js';
 import { type ConfigPaths, readConfigFiles } from './config-file.js';
 import { checkDataFolder, defaultDataFolder } from './data-folder.js';
 import { Findings } from './findings.js';
+import { whyOpen } from './gate.js';
 import { httpOptions } from './http-options.js';
 import { declaredOptions, flagOf, keyNames, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
@@ -40,7 +41,7 @@ export async function configure(
   checkNodeVersion(process.versions.node);
   const { files, notes: ofFiles } = await readConfigFiles(sources);
   const read = readSettings({ files, environment, flags });
-  const findings = new Findings(read.places, files.length === 0 ? flagOf : undefined);
+  const findings = new Findings(read.places, files.length === 0 ? flagOf : undefined, read.turnedOff);
   const { settings, written, places, services } = read;
   // A file with syntax errors is read in part. Checks of missing settings would report false problems.
   const options = read.isPartial ? undefined : await optionsOf(read, environment, findings);
@@ -89,6 +90,14 @@ async function optionsOf(
       if (settings[name] !== undefined && settings[name] !== false)
         findings.refuse(name, 'BAD_OPTION', 'only a controller takes this setting: add --control');
   const node = await nodeOptions(settings, environment, findings);
+  // A file that cannot be read has its own problem.
+  const isRead = findings.problems.length + read.problems.length === 0;
+  const why = isRead ? whyOpen(node, findings.placeOf('secret_file').name, http) : undefined;
+  if (why !== undefined)
+    findings.problems.push({
+      fault: new DisgoverError('INSECURE_BIND', why),
+      place: findings.placeOf('listen'),
+    });
   checkSeeds(settings, typeof node.keepers === 'object' ? node.keepers : [], findings);
   return defined({
     ...declaredOptions('agent', settings),

@@ -8,11 +8,18 @@ export class Findings {
   readonly problems: Problem[] = [];
   /** Advice for the user. */
   readonly notes: string[] = [];
+  /** The files of credentials that were given as `none`. */
+  readonly turnedOff: ReadonlySet<KeyName>;
   readonly #places: ReadonlyMap<KeyName, Place>;
   readonly #flagOf: ((name: KeyName) => string) | undefined;
 
   /** With `flagOf`, messages name flags. Otherwise they name keys of the configuration file. */
-  constructor(places: ReadonlyMap<KeyName, Place>, flagOf: ((name: KeyName) => string) | undefined) {
+  constructor(
+    places: ReadonlyMap<KeyName, Place>,
+    flagOf: ((name: KeyName) => string) | undefined,
+    turnedOff: ReadonlySet<KeyName>,
+  ) {
+    this.turnedOff = turnedOff;
     this.#places = places;
     this.#flagOf = flagOf;
   }
@@ -31,7 +38,7 @@ export class Findings {
 
   /** Whether the key was given, even with an invalid value. */
   isGiven(name: KeyName): boolean {
-    return this.#places.has(name);
+    return this.#places.has(name) && !this.turnedOff.has(name);
   }
 
   refuse(place: KeyName | Place, code: FaultCode, detail: string, cause?: unknown): void {

@@ -31,7 +31,10 @@ export async function httpOptions(settings: Settings, findings: Findings): Promi
     ...listen,
     insecure,
     limits: limitsOf(settings, findings),
-    ...defined({ tokens: tokens || undefined, tls: await tlsOf(settings, findings) }),
+    ...defined({
+      tokens: findings.turnedOff.has('http.token_file') ? [] : tokens || undefined,
+      tls: await tlsOf(settings, findings),
+    }),
   };
 }
 

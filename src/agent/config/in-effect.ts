@@ -1,5 +1,6 @@
 // Describes the settings in effect for `disgover agent --check --print`, without secrets.
 
+import { withoutCredentials } from '../../base/errors.js';
 import { kindOf, targetOf } from '../registry/check.js';
 import type { Configuration } from './configure.js';
 import { type Key, keyNames, keys, plain } from './keys.js';
@@ -23,13 +24,23 @@ export function settingsInEffect({
     const [text, place] = [written.get(name), places.get(name)];
     const { default: absent = 'none' }: Key<unknown> = keys[name];
     if (text === undefined || place === undefined) return { name, from: `default: ${plain(absent)}` };
-    const value = JSON.parse(text, (_key, part) => (typeof part === 'string' ? withoutSecrets(part) : part));
+    const value = JSON.parse(text, (_key, part) =>
+      typeof part === 'string' ? withoutCredentials(part) : part,
+    );
     return { name, value, from: textOfPlace(place) };
   });
   const services = placed.map(({ service: { name, id = name, data, checks = [] }, place }) => {
     const shown = checks.map((check) => `${kindOf(check)} ${targetOf(check)?.label ?? `${check.ttl}s`}`);
     const { address, port, url, tags } = data ?? {};
-    const value = { name, id, address, port, url: url && withoutSecrets(String(url)), tags, checks: shown };
+    const value = {
+      name,
+      id,
+      address,
+      port,
+      url: url && withoutCredentials(String(url)),
+      tags,
+      checks: shown,
+    };
     return { name: 'service', value, from: textOfPlace(place) };
   });
   return [...settings, ...services];
@@ -37,8 +48,4 @@ export function settingsInEffect({
 
 export function textOfSetting({ name, value, from }: SettingInEffect): string {
   return value === undefined ? `# ${name}: ${from}` : `${name} = ${JSON.stringify(value)}  # ${from}`;
-}
-
-function withoutSecrets(text: string): string {
-  return text.includes('://') ? text.replace(/(?<=:\/\/).*@/s, '…@').replace(/[?#].*/s, '?…') : text;
 }

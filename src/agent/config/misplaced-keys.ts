@@ -4,7 +4,8 @@
 // `[tags]` take any. So `secret_file = "…"` at the end of a file would become a tag, and protect nothing.
 
 import { keyNames } from './keys.js';
-import { textOfPlace } from './problem.js';
+import type { Place } from './problem.js';
+import { protectingKeys } from './protecting-keys.js';
 import { checkKeys, serviceKeys } from './services.js';
 
 const FREE_FORM =
@@ -14,8 +15,19 @@ const OF_DATA = ['address', 'url', 'port', 'weight', 'tags', 'meta', 'locality']
 /** Too common as the name of a label. */
 const USUAL_LABELS = ['name', 'id'];
 
-/** A note for each misplaced key. `lines` has the line of each value by its path. */
-export function misplacedKeys(file: string, text: string, lines: ReadonlyMap<string, number>): string[] {
+export interface MisplacedKey {
+  readonly place: Place;
+  readonly detail: string;
+  /** Whether the agent would be open without the key. Any other key may well be a label. */
+  readonly isProtecting: boolean;
+}
+
+/** `lines` has the line of each value by its path. */
+export function misplacedKeys(
+  file: string,
+  text: string,
+  lines: ReadonlyMap<string, number>,
+): MisplacedKey[] {
   const texts = text.split('\n');
   return [...lines].flatMap(([path, line]) => {
     const [, table, key = ''] = FREE_FORM.exec(path.replace(/\[\d+\]/g, '')) ?? [];
@@ -24,7 +36,11 @@ export function misplacedKeys(file: string, text: string, lines: ReadonlyMap<str
     const home = table !== undefined && isBare ? homeOf(key, table) : undefined;
     if (home === undefined) return [];
     const advice = `move it ${home}, or write "${key}" in quotes if it belongs here`;
-    return `${textOfPlace({ name: '', file, line })}: ${key} has no effect as a setting, because it is below [${table}]: ${advice}`;
+    return {
+      place: { name: '', file, line },
+      detail: `${key} has no effect as a setting, because it is below [${table}]: ${advice}`,
+      isProtecting: protectingKeys.some((name) => name === key || name.endsWith(`.${key}`)),
+    };
   });
 }
 

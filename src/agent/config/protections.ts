@@ -1,67 +1,74 @@
-// A full disk or a package manager can empty or rename a configuration file. That must not open an agent to
-// everyone.
+// A full disk, a package manager or a slip can drop a setting. That must not open an agent to everyone.
 //
-// So a key that protects the agent, such as `secret_file`, may disappear only from a file that is still there
-// and not empty, and never without a warning. A reload compares with the configuration in effect. A start
-// compares with a list that the previous process has left in the data directory. A start is refused only if
-// the file was in the configuration folder, because the operator may have dropped any other file on purpose.
+// So a setting that protects the agent, such as `secret_file`, ends only by an explicit value, whatever had set it. A reload
+// compares with the configuration in effect. A start compares with a list that the previous process has left in the data
+// directory.
 
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
 import type { Configuration } from './configure.js';
-import type { KeyName } from './keys.js';
+import { type KeyName, variableOf } from './keys.js';
+import { PROTECTING, type ProtectingKey, protectingKeys } from './protecting-keys.js';
+import { changesForLater } from './reload.js';
 
-const PROTECTING = [
-  ...(['secret_file', 'require_identity', 'require_control', 'joins'] as const),
-  ...(['tls.cert_file', 'tls.ca_file', 'tls.request_cert'] as const),
-  ...(['http.token_file', 'http.cert_file', 'http.client_ca_file'] as const),
-] satisfies KeyName[];
 export const PROTECTIONS_FILE = 'protections.json';
 
 /** The absolute path of the file that sets each key. Empty for a flag or a variable. */
 type Protections = Readonly<Record<string, unknown>>;
 
-function protectionsOf({ places, written }: Configuration): Protections {
-  const entries = PROTECTING.filter((key) => written.has(key)).map((key) => {
-    const file = places.get(key)?.file;
-    return [key, file === undefined ? '' : resolve(file)];
-  });
+function protects({ settings, options }: Configuration, key: ProtectingKey): boolean {
+  if (key === 'secret_file') return [options.node.secret ?? []].flat().some((one) => one !== null);
+  return key === 'joins' ? settings.joins === 'manual' : Boolean(settings[key]);
+}
+
+function isDecided({ written, settings, options }: Configuration, key: ProtectingKey): boolean {
+  if (key === 'secret_file') return options.node.secret !== undefined;
+  // Only a controller takes this key.
+  return written.has(key) || (key === 'joins' && settings.control === undefined);
+}
+
+function protectionsOf(configuration: Configuration): Protections {
+  const entries = protectingKeys
+    .filter((key) => protects(configuration, key))
+    .map((key) => {
+      const file = configuration.places.get(key)?.file;
+      return [key, file === undefined ? '' : resolve(file)];
+    });
   return Object.fromEntries(entries);
 }
 
-/** Returns a note for each key that is no longer set. @throws DisgoverError `ERR_CONFIG_NOT_FOUND`. */
-function compare(
-  before: Protections,
-  { written, paths }: Configuration,
-  isExpected: (file: string) => boolean,
-): readonly string[] {
-  return PROTECTING.filter((key) => before[key] !== undefined && !written.has(key)).map((key) => {
-    const file = String(before[key]);
-    if (file === '' || !isExpected(file) || paths.some((path) => resolve(path) === file))
-      return `${key} is no longer set, so it no longer protects this agent`;
-    const detail = `${quote(file, 256)} had ${key}, and is empty or gone; to turn the key off, comment it out there`;
-    throw new DisgoverError('CONFIG_NOT_FOUND', detail);
-  });
+/** @throws DisgoverError `ERR_PROTECTION_DROPPED`. */
+function checkKept(before: Protections, next: Configuration, when: string): void {
+  const key = protectingKeys.find((one) => before[one] !== undefined && !isDecided(next, one));
+  if (key === undefined) return;
+  const origin = before[key] === '' ? 'a flag or a variable' : quote(String(before[key]), 256);
+  const off = PROTECTING[key];
+  throw new DisgoverError(
+    'PROTECTION_DROPPED',
+    `${key} from ${origin} protected this agent ${when}, and is missing now: set it again, or turn it off with ${key} = ${JSON.stringify(off)} or ${variableOf(key)}=${off}`,
+  );
 }
 
-/** Returns notes. @throws DisgoverError `ERR_CONFIG_NOT_FOUND`. */
-export function checkReload(inEffect: Configuration, next: Configuration): readonly string[] {
-  return compare(protectionsOf(inEffect), next, () => true);
+/** `first`: the configuration of the start. @throws DisgoverError `ERR_PROTECTION_DROPPED`, `ERR_BAD_OPTION`. */
+export function checkReload(first: Configuration, inEffect: Configuration, next: Configuration): void {
+  checkKept(protectionsOf(inEffect), next, 'until this reload');
+  const later: readonly KeyName[] = changesForLater(first, next);
+  const key = protectingKeys.find(
+    (one) => later.includes(one) && protects(next, one) && !protects(first, one),
+  );
+  if (key !== undefined)
+    throw new DisgoverError('BAD_OPTION', `a reload cannot turn on ${key}: restart the agent`);
 }
 
-/** `folder`: the configuration folder. Returns notes. @throws DisgoverError `ERR_CONFIG_NOT_FOUND`. */
-export async function checkStart(
-  configuration: Configuration,
-  folder: string | undefined,
-): Promise<readonly string[]> {
+/** @throws DisgoverError `ERR_PROTECTION_DROPPED`. */
+export async function checkStart(configuration: Configuration): Promise<void> {
   const { dataDir } = configuration.options;
-  if (dataDir === undefined) return [];
+  if (dataDir === undefined) return;
   const saved = await readFile(join(dataDir, PROTECTIONS_FILE), 'utf8')
     .then(JSON.parse)
     .catch(() => ({}));
-  const isInFolder = (file: string) => folder !== undefined && dirname(file) === resolve(folder);
-  return compare(Object(saved), configuration, isInFolder);
+  checkKept(Object(saved), configuration, `at its last start with ${quote(dataDir, 256)}`);
 }
 
 /** Leaves the list for the next start. `dataDir` is that of the running agent. @throws the system's errors. */

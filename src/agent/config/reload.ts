@@ -11,7 +11,7 @@ export function changesForLater(before: Configuration, after: Configuration): re
     if (name === 'seeds') return sourcesOf(before) !== sourcesOf(after);
     // Turning HTTPS or the certificates of clients on or off needs a restart.
     if (/^http\.(?:cert|client_ca)_file$/.test(name))
-      return before.written.has(name) !== after.written.has(name);
+      return (before.settings[name] === undefined) !== (after.settings[name] === undefined);
     const { isLive }: Key<unknown> = keys[name];
     const isApplied = name.startsWith('tls.') ? keepsTls : isLive;
     return !isApplied && before.written.get(name) !== after.written.get(name);

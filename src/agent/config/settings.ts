@@ -8,18 +8,28 @@ import { resolvePaths } from '../../control/backends/store-url.js';
 import { resolveSocketSeed } from '../../dht/seed.js';
 import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../../sources/source-of-url.js';
 import { type Environment, expand } from './expand.js';
-import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
+import {
+  flagOf,
+  isTurnedOff,
+  type Key,
+  type KeyName,
+  keyNames,
+  keys,
+  type Settings,
+  variableOf,
+} from './keys.js';
 import { credentialPath, parsePairs, readValue, type Where } from './kinds.js';
 import { misplacedKeys } from './misplaced-keys.js';
 import { type Place, type Problem, textOfPlace } from './problem.js';
+import { protectingKeys } from './protecting-keys.js';
 import { quorumError } from './quorum.js';
 import { type PlacedService, readServices } from './services.js';
 import { parseToml } from './toml.js';
 import { linesOfToml } from './toml-lines.js';
 import { isForbidden, unknownKey } from './unknown-key.js';
 
-/** `true` means a flag without a value. Texts for tables are `KEY=VALUE`. */
-export type Flags = { readonly [Name in KeyName]?: string | readonly string[] | true };
+/** A boolean means a flag without a value. Texts for tables are `KEY=VALUE`. */
+export type Flags = { readonly [Name in KeyName]?: string | readonly string[] | boolean };
 export type { Environment };
 
 export interface ConfigFile {
@@ -42,6 +52,8 @@ export interface ReadSettings {
   readonly places: ReadonlyMap<KeyName, Place>;
   /** Each value as it was written, to detect changes at a reload. */
   readonly written: ReadonlyMap<KeyName, string>;
+  /** The files of credentials that were given as `none`. They are not in `settings`. */
+  readonly turnedOff: ReadonlySet<KeyName>;
   readonly services: readonly PlacedService[];
   readonly problems: readonly Problem[];
   /** Whether parts of the configuration were skipped because of errors, so that settings may be missing. */
@@ -62,6 +74,7 @@ class Reader implements ReadSettings {
   readonly settings: Record<string, unknown> = {};
   readonly places = new Map<KeyName, Place>();
   readonly written = new Map<KeyName, string>();
+  readonly turnedOff = new Set<KeyName>();
   readonly problems: Problem[] = [];
   readonly notes: string[] = [];
   readonly services: PlacedService[] = [];
@@ -76,7 +89,9 @@ class Reader implements ReadSettings {
     for (const { fault, line } of faults)
       this.problems.push({ fault, place: { name: '', file: path, line } });
     const lines = linesOfToml(readable);
-    this.notes.push(...misplacedKeys(path, readable, lines));
+    for (const { place, detail, isProtecting } of misplacedKeys(path, readable, lines))
+      if (isProtecting) this.problems.push({ fault: new DisgoverError('BAD_OPTION', detail), place });
+      else this.notes.push(`${textOfPlace(place)}: ${detail}`);
     const placeOf = (name: string): Place => {
       const line = lines.get(name) ?? lines.get(name.replace(/\[.*/, ''));
       return { name, file: path, ...(line !== undefined && { line }) };
@@ -159,7 +174,7 @@ class Reader implements ReadSettings {
     for (const name of keyNames) {
       const given = flags[name];
       if (given === undefined) continue;
-      const texts = given === true ? ['true'] : [given].flat();
+      const texts = typeof given === 'boolean' ? [String(given)] : [given].flat();
       this.#takeTexts(name, texts, { name: flagOf(name) });
     }
   }
@@ -205,6 +220,11 @@ class Reader implements ReadSettings {
         : form === 'list'
           ? values
           : Object.fromEntries(read.map(([part, one]) => [part.slice(name.length + 1), one]));
+    this.turnedOff.delete(name);
+    if (isTurnedOff(name, value)) {
+      this.turnedOff.add(name);
+      delete this.settings[name];
+    }
     this.places.set(name, placeOf(name));
     this.written.set(name, jsonOf(value));
   }
@@ -228,7 +248,7 @@ class Reader implements ReadSettings {
       const name = variable.slice(PREFIX.length);
       if (!variable.startsWith(PREFIX) || known.includes(name)) continue;
       // Kubernetes and other programs also use this prefix, so only likely misspellings are refused.
-      const meant = OF_KUBERNETES.test(variable) ? undefined : nearest(name, known);
+      const meant = OF_KUBERNETES.test(variable) ? undefined : (ofFlag(name) ?? nearest(name, known));
       if (meant === undefined || environment[variable] === undefined) continue;
       const detail = `unknown variable ${variable} (did you mean ${PREFIX}${meant}?): rename or unset it`;
       this.problems.push({ fault: new DisgoverError('BAD_ENV', detail), place: { name: variable } });
@@ -260,6 +280,13 @@ const otherVariables = [
   'DISGOVER_TOKEN',
   ...['CA', 'CERT', 'KEY'].map((name) => `DISGOVER_AGENT_${name}`),
 ];
+
+/** The variable of a protecting key whose flag has this name: `HTTP_TOKEN_FILE` for `TOKEN_FILE`. */
+function ofFlag(name: string): string | undefined {
+  const flag = `--${name.toLowerCase().replaceAll('_', '-')}`;
+  const key = protectingKeys.find((one) => flagOf(one) === flag);
+  return key && variableOf(key).slice(PREFIX.length);
+}
 
 /** Kubernetes sets these for each Service whose name begins with `disgover`. */
 const OF_KUBERNETES = /_(?:PORT(?:_\w+)?|SERVICE_HOST)$/;

@@ -1,7 +1,7 @@
 // Opens the database of an agent, for one process at a time. Damaged rows are dropped, and a damaged file is replaced.
 
 import { existsSync, statSync } from 'node:fs';
-import { mkdir, rename } from 'node:fs/promises';
+import { mkdir, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type Driver from 'libsql';
 import type { Database } from 'libsql';
@@ -11,6 +11,7 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { loadSqlite } from '../../control/backends/load-sqlite.js';
+import { makeDatabasePrivate, makePrivate } from '../../io/files/private-file.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { damagedRows } from './damaged-rows.js';
 import { migrate, transact } from './schema.js';
@@ -32,6 +33,9 @@ export async function openDatabase(folder: string, runtime: Runtime, log: Logger
   });
   // SQLite takes a file without bytes for a new database.
   const wasEmpty = existsSync(path) && statSync(path).size === 0;
+  // Copies of a damaged file have the same secrets, such as the headers of checks.
+  for (const name of await readdir(folder).catch(() => []))
+    if (name.startsWith(`${FILE}.damaged-`)) makePrivate(join(folder, name));
   const database = open(Sqlite, path, folder);
   if (wasEmpty) warnOfLoss(log, `${quote(path)} was empty, so the agent starts without registrations`);
   const aside = `${path}.damaged-${Math.floor(wallClock(runtime))}`;
@@ -58,6 +62,7 @@ async function withoutDamagedRows(
     const rows = await damagedRows(database, () => sleep(runtime, 0));
     if (rows.length === 0) return database;
     // Closing a second descriptor of the file would release its lock, so SQLite makes the copy.
+    makeDatabasePrivate(aside);
     database.prepare('VACUUM INTO ?').run(aside);
     transact(database, () => database.exec(rows.map(({ repair }) => repair).join(';')));
     const tables = [...new Set(rows.map(({ table }) => table))].join(', ');
@@ -86,6 +91,7 @@ export function closeDatabase(database: Database): void {
 function open(Sqlite: typeof Driver, path: string, folder: string): Database | undefined {
   let database: Database | undefined;
   try {
+    makeDatabasePrivate(path);
     database = new Sqlite(path);
     database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
     // The system releases this lock when the process ends, even after a crash.

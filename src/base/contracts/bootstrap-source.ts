@@ -49,6 +49,8 @@ export interface BootstrapSource {
   /** The name in logs and messages: `file /etc/disgover/seeds`, `dnssrv _disgover._tcp.example.net`. */
   readonly name: string;
   readonly fallback?: Fallback;
+  /** True if any machine of the network can add a seed, as with multicast. The node then needs a secret. */
+  readonly hearsAnybody?: boolean;
   /**
    * Yields the seeds at the start and after each change. When `signal` aborts, it must end and release its
    * resources. If it throws, the node keeps the last seeds and calls it again after a delay.

@@ -60,6 +60,15 @@ export interface Transport {
   /** True if the system chooses the port, so that a restarted node has another address. */
   readonly hasRandomPort?: boolean;
 
+  /**
+   * The hosts to which the transport binds, and those that it advertises. Unless all are loopback, the node needs a secret.
+   * Default: the host that `listen` returns.
+   */
+  readonly hosts?: readonly string[] | undefined;
+
+  /** True if the transport itself keeps strangers out, as mutual TLS does. The node then needs no secret. */
+  readonly checksPeers?: boolean | undefined;
+
   /** The certificates in use. If it is set after `listen`, the node keeps reading it, and warns before one expires. */
   readonly certificates?: readonly CertificateEnd[] | undefined;
 
@@ -134,6 +143,9 @@ export interface Link {
 
   /** The bytes that wait to be sent, if the link knows. The engine then sends large frames without congesting it. */
   readonly queuedBytes?: number | undefined;
+
+  /** True for an accepted link that has come through a proxy. A node without a secret refuses it. */
+  readonly isForwarded?: boolean | undefined;
 
   /** Starts delivering frames. The engine calls it once. Frames that arrive earlier must wait. */
   open(handlers: LinkHandlers): void;

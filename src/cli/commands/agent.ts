@@ -18,7 +18,7 @@ import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { Reloaded } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { configFlag, configFolderFlag, sourcesOf } from '../input/config-flags.js';
-import { keyFlag, tokenFlag } from '../input/flags.js';
+import { keyFlag, noClientCertificatesFlag, tokenFlag } from '../input/flags.js';
 import { aborted, handleHangUp } from '../interruption.js';
 import { AgentLog } from '../output/agent-log.js';
 import { invitationText, transportText } from '../output/contact-text.js';
@@ -59,13 +59,13 @@ export function define(command: Command, context: Context): void {
     if (table in headings) option.helpGroup(headings[table as keyof typeof headings]);
     command.addOption(table === 'limits' ? option.hideHelp() : option);
   }
+  command.addOption(noClientCertificatesFlag().helpGroup(headings.tls));
   command.addHelpText('after', NOTES).action(async (given: Readonly<Record<string, unknown>>) => {
     if (given.example) return context.output.line(exampleOfConfiguration().trimEnd());
     if (given.print && !given.check) throw new DisgoverError('BAD_OPTION', '--print needs --check');
     const sources = sourcesOf(given, keyNames);
-    const read = await configure(sources, { isRunning: given.check === true && 'perhaps' });
-    const opened = await checkStart(read, sources.folder?.path);
-    const configuration = { ...read, notes: [...read.notes, ...opened] };
+    const configuration = await configure(sources, { isRunning: given.check === true && 'perhaps' });
+    await checkStart(configuration);
     if (!given.check) return run(configuration, sources, context);
     for (const note of configuration.notes) context.output.notice(note);
     const settings = given.print ? settingsInEffect(configuration) : undefined;
@@ -143,7 +143,7 @@ async function rememberProtections(
 ): Promise<void> {
   if (dataDir === undefined) return;
   await saveProtections(configuration, dataDir).catch((err) =>
-    log.warn(`the next start cannot notice an emptied configuration file: ${err.message}`, { err }),
+    log.warn(`the next start cannot notice a missing protection: ${err.message}`, { err }),
   );
 }
 
@@ -156,14 +156,14 @@ function reloader(
   let inEffect = first;
   return async (agent) => {
     const after = await configure(sources, { isRunning: true });
-    const opened = checkReload(inEffect, after);
+    checkReload(first, inEffect, after);
     await agent.reload(after.options);
     inEffect = after;
     await rememberProtections(after, first.options.dataDir, log);
     await log.setLevel(after.settings['log.level']);
     const needsRestart = changesForLater(first, after);
     const expiring = warningsOf(agent).filter(({ kind }) => kind === 'certificate');
-    const notes = [...after.notes, ...opened, ...expiring.map(({ message }) => message)];
+    const notes = [...after.notes, ...expiring.map(({ message }) => message)];
     for (const note of notes) log.warn(note);
     if (needsRestart.length > 0) log.warn(`these changes need a restart: ${needsRestart.join(', ')}`);
     log.info('the configuration was reloaded');

@@ -4,7 +4,7 @@
 import type { Command } from 'commander';
 import { checkArbiter } from '../../agent/config/arbiter-name.js';
 import { type KeyName, keyNames, keys } from '../../agent/config/keys.js';
-import { keyFlag, parseKey } from './flags.js';
+import { keyFlag, noClientCertificatesFlag, parseKey } from './flags.js';
 
 /** The configuration keys of these flags. */
 export const groupKeys = keyNames.filter((name) => keys[name].commands === 'all');
@@ -12,7 +12,7 @@ export const groupKeys = keyNames.filter((name) => keys[name].commands === 'all'
 /** The defaults that differ from those of an agent. */
 const defaults: { readonly [Name in KeyName]?: string } = {
   key_file: 'a new key',
-  secret_file: 'DISGOVER_SECRET',
+  secret_file: 'DISGOVER_SECRET_FILE, or DISGOVER_SECRET',
 };
 
 const parsers: { readonly [Name in KeyName]?: (text: string) => unknown } = {
@@ -24,5 +24,5 @@ export function addGroupFlags(command: Command): Command {
   for (const name of groupKeys) {
     command.addOption(keyFlag(name, parsers[name] ?? parseKey(name), defaults[name]));
   }
-  return command;
+  return command.addOption(noClientCertificatesFlag());
 }

@@ -2,7 +2,7 @@
 
 import { Findings } from '../../agent/config/findings.js';
 import { type GroupOptions, groupOptions } from '../../agent/config/group-options.js';
-import { flagOf } from '../../agent/config/keys.js';
+import { flagOf, isTurnedOff } from '../../agent/config/keys.js';
 import { quorumError } from '../../agent/config/quorum.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { Output } from '../output/output.js';
@@ -16,14 +16,15 @@ export async function optionsOfFlags(
   names = groupKeys,
 ): Promise<GroupOptions> {
   if (process.env.DISGOVER_QUORUM?.trim()) throw quorumError('DISGOVER_QUORUM');
-  const findings = new Findings(new Map(), flagOf);
-  const options = await groupOptions(valuesOfKeys(flags, names), process.env, findings);
+  const values = valuesOfKeys(flags, names);
+  values.secret_file ??= process.env.DISGOVER_SECRET_FILE;
+  const turnedOff = new Set(names.filter((name) => isTurnedOff(name, values[name])));
+  for (const name of turnedOff) delete values[name];
+  const findings = new Findings(new Map(), flagOf, turnedOff);
+  const options = await groupOptions(values, process.env, findings);
   for (const note of findings.notes) output.notice(note);
   if (findings.problems[0] !== undefined) throw findings.problems[0].fault;
-  const { tls, secret } = options;
-  // Otherwise a node in an agent's environment would be open to all without a word.
-  if (secret === undefined && process.env.DISGOVER_SECRET_FILE)
-    output.notice('this node has no secret: only an agent reads DISGOVER_SECRET_FILE, so pass --secret-file');
+  const { tls } = options;
   if (tls === undefined || (tls.cert ?? tls.key ?? tls.ca) !== undefined) return options;
   throw new DisgoverError('BAD_OPTION', 'TLS needs --tls-ca, or --tls-cert and --tls-key');
 }

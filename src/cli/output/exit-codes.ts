@@ -102,6 +102,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'UNKNOWN_OPTION',
     'BAD_ENV',
     'INSECURE_BIND',
+    'PROTECTION_DROPPED',
     'PORT_CONFLICT',
     'BAD_ADVERTISE',
     'BAD_ZONE',

@@ -7,10 +7,11 @@
 // Its SQLite 3.45 can lose commits if a checkpoint starts while another connection writes
 // (https://sqlite.org/wal.html#walresetbug). So automatic checkpoints are off, and ours hold the write lock.
 
-import { realpathSync, statSync, writeFileSync } from 'node:fs';
+import { realpathSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type Sqlite from 'libsql';
 import { DisgoverError, quote } from '../../base/errors.js';
+import { makeDatabasePrivate } from '../../io/files/private-file.js';
 import { asLogFile, type LogFile } from '../../io/files/sync-file.js';
 import { loadSqlite } from './load-sqlite.js';
 
@@ -103,7 +104,7 @@ export class SqliteFile {
   async #attach(given: string): Promise<void> {
     const { database } = this;
     database.exec(`${WAIT}; pragma wal_autocheckpoint = 0`);
-    if (given !== ':memory:') createPrivate(given);
+    if (given !== ':memory:') makeDatabasePrivate(given);
     database.prepare('attach ? as file').run(given);
     database.exec('pragma file.journal_mode = wal; pragma file.synchronous = normal');
     database.exec(`pragma file.journal_size_limit = ${MAX_LOG_BYTES}`);
@@ -113,14 +114,5 @@ export class SqliteFile {
     const path = realpathSync(given);
     const inode = statSync(path, { bigint: true }).ino;
     this.#disk = { path, inode, log: asLogFile(await open(`${path}-wal`, 'r+')) };
-  }
-}
-
-/** The log has a secret, so other users must not read a new file. */
-function createPrivate(path: string): void {
-  try {
-    writeFileSync(path, '', { flag: 'wx', mode: 0o660 });
-  } catch {
-    // The file exists, or SQLite will report that the path cannot be used.
   }
 }

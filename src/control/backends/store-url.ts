@@ -2,7 +2,7 @@
 // parse several hosts.
 
 import { resolve } from 'node:path';
-import { DisgoverError, quote } from '../../base/errors.js';
+import { DisgoverError, quote, withoutCredentials } from '../../base/errors.js';
 import type { EtcdOptions } from './etcd-options.js';
 
 /** The user and the password end at the last `@` before the query, so a password may hold `@` and `/`. */
@@ -21,8 +21,7 @@ const parameters: ReadonlyMap<string, keyof EtcdOptions & `${string}File`> = new
 export function etcdOptionsOf(url: string): EtcdOptions | undefined {
   const { tls, user, password, hosts, prefix, query } = ETCD_URL.exec(url)?.groups ?? {};
   if (hosts === undefined) return undefined;
-  const refuse = (rule: string) =>
-    new DisgoverError('BAD_URL', `${rule}, got ${quote(withoutPassword(url), 256)}`);
+  const refuse = (rule: string) => new DisgoverError('BAD_URL', `${rule}, got ${quote(url, 256)}`);
   const decode = (text: string) => {
     try {
       return decodeURIComponent(text);
@@ -48,17 +47,10 @@ export function etcdOptionsOf(url: string): EtcdOptions | undefined {
   };
 }
 
-/** For messages. The text need not be a valid URL: then all that may be a password is hidden. */
-export function withoutPassword(url: string): string {
-  if (url.startsWith('sqlite:')) return url;
-  const { query } = ETCD_URL.exec(url)?.groups ?? {};
-  const isQuery = query !== undefined && pairsOf(query).every(([name]) => parameters.has(name));
-  const end = isQuery ? url.length - query.length : url.length;
-  const hidden = url
-    .slice(0, end)
-    .replace(/^((?:\w+:\/\/|(?!\w+:\/\/))[^:]*):.*@/s, '$1:***@')
-    .replace(/([?&](?:password|user)=).*/is, '$1***');
-  return hidden + url.slice(end);
+/** For messages. A text without a scheme may be a URL that lacks one. */
+export function withoutPassword(text: string): string {
+  if (text.startsWith('sqlite:')) return text;
+  return text.includes('://') ? withoutCredentials(text) : text.replace(/^[^:]*:.*@/s, '…@');
 }
 
 function pairsOf(query: string | undefined): readonly (readonly [name: string, value: string])[] {

@@ -5,8 +5,16 @@ import { X509Certificate } from 'node:crypto';
 export const certificateBlock =
   /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[\s\S]*?-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g;
 
-/** OpenSSL's trust settings in DER, as from `openssl x509 -addtrust serverAuth -addtrust clientAuth`. */
-const TRUST = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex');
+const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
+export const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
+/** The object identifiers in DER. */
+const PURPOSES = { [SERVER_AUTH]: '06082b06010505070301', [CLIENT_AUTH]: '06082b06010505070302' };
+const SEQUENCE = 0x30;
+
+/** Node.js lists the extended key usages as `keyUsage`. A certificate without any serves all purposes. */
+export function servesPurpose({ keyUsage }: X509Certificate, purpose: string): boolean {
+  return keyUsage?.includes(purpose) ?? true;
+}
 
 // biome-ignore lint/style/noRestrictedGlobals: TLS itself compares certificates with this clock.
 export const msUntil = (time: string): number => Date.parse(time) - Date.now();
@@ -23,9 +31,9 @@ export function withTrustAnchors<Options extends object>(options: Options): Opti
   const subjects = new Set(all.map(({ subject }) => subject));
   const anchors = all
     .filter((one) => one.ca && !subjects.has(one.issuer))
-    // OpenSSL does not check the dates of such an anchor.
-    .filter(({ validTo }) => msUntil(validTo) > 0)
-    .map(asAnchor);
+    // OpenSSL checks neither the dates nor the purposes of such an anchor.
+    .filter(({ validFrom, validTo }) => msUntil(validFrom) <= 0 && msUntil(validTo) > 0)
+    .flatMap(asAnchor);
   // Of two equal certificates, OpenSSL keeps the first.
   return anchors.length === 0 ? options : { ...options, ca: [...anchors, ...authorities] };
 }
@@ -42,8 +50,13 @@ function certificatesIn(pem: unknown): X509Certificate[] {
   });
 }
 
-function asAnchor({ raw }: X509Certificate): string {
-  const lines = Buffer.concat([raw, TRUST])
+/** Adds OpenSSL's trust settings for the authority's own purposes, as `openssl x509 -addtrust` does. */
+function asAnchor(authority: X509Certificate): string | [] {
+  const allowed = Object.entries(PURPOSES).filter(([purpose]) => servesPurpose(authority, purpose));
+  if (allowed.length === 0) return [];
+  const list = Buffer.from(allowed.map(([, der]) => der).join(''), 'hex');
+  const head = Buffer.of(SEQUENCE, list.length + 2, SEQUENCE, list.length);
+  const lines = Buffer.concat([authority.raw, head, list])
     .toString('base64')
     .replace(/.{1,64}/g, '$&\n');
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;

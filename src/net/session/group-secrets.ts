@@ -1,18 +1,15 @@
-// The shared secrets of a group. A node proves the first and accepts any, which allows secret rotation.
+// The shared secrets of a group. A node dials with the first and accepts any, which allows secret rotation.
 
-import { isSameSecret, keyedHash } from '#platform';
+import { keyedHash } from '#platform';
 import { checkNotEmpty, DisgoverError, Refusal, typeName } from '../../base/errors.js';
 import { bytesOfContactId, checkContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 
-/** 32 random bytes, or their base64: `openssl rand -base64 32`. */
+/** 32 random bytes, or their base64. `disgover secret FILE` makes one. */
 export type Secret = string | Uint8Array;
 
-/** A secret, or a list of secrets during a rotation. `null` in the list also accepts nodes without one. */
+/** A secret, or a list of secrets during a rotation. `'none'`, or `null` in the list, accepts nodes without one. */
 export type SecretRing = Secret | readonly (Secret | null)[];
-
-/** Computes the HMAC-SHA256 (32 bytes) of a message with a secret. */
-export type Prove = (message: Uint8Array) => Uint8Array;
 
 const SECRET_BYTES = 32;
 
@@ -25,53 +22,60 @@ export class GroupSecrets {
     this.replace(ring);
   }
 
-  /** Sets the secrets for later handshakes. @throws as the constructor; the old secrets then stay. */
+  /** @throws as the constructor; the old secrets then stay. */
   replace(ring: SecretRing): void {
     const isOne = typeof ring === 'string' || ring instanceof Uint8Array;
     const given: readonly (Secret | null)[] = isOne ? [ring] : ring;
     if (!Array.isArray(given)) {
-      const wanted = `${SECRET_BYTES} bytes, their base64, or a list of these, [] for none`;
+      const wanted = `${SECRET_BYTES} bytes, their base64, a list of these, or 'none'`;
       throw new DisgoverError('BAD_OPTION', `secret: ${wanted}; got ${typeName(given)}`);
     }
     const { length } = given;
     if (length > limits.secrets)
       throw new DisgoverError('BAD_OPTION', `secret: at most ${limits.secrets} in a list, got ${length}`);
-    this.#ring = given.map((secret) => (secret === null ? null : bytesOfSecret(secret)));
+    this.#ring = Array.from(given, (secret) => secretOrNone(secret));
+  }
+
+  /** Whether the application has given neither a secret nor `'none'`. */
+  get isUndecided(): boolean {
+    return this.#ring.length === 0;
   }
 
   /** Whether a peer without a secret is refused. */
   get isRequired(): boolean {
-    return this.#ring.length > 0 && !this.#ring.includes(null);
+    return !this.isUndecided && !this.#ring.includes(null);
   }
 
-  /** A function that keeps proving the current first secret after `replace`. `undefined` if there is none. */
-  prover(): Prove | undefined {
-    const [first] = this.#ring;
-    return first ? (message) => keyedHash(first, message) : undefined;
+  /** The secret with which this node dials. */
+  first(): Uint8Array | undefined {
+    return this.#ring[0] ?? undefined;
   }
 
-  /** Whether the proof matches one of our secrets, in constant time. A node without secrets accepts all. */
-  accepts(proof: Uint8Array | undefined, message: Uint8Array): boolean {
-    const secrets = this.#ring.filter((secret) => secret !== null);
-    if (proof === undefined) return !this.isRequired;
-    if (secrets.length === 0) return true;
-    let isOurs = false;
-    for (const secret of secrets) isOurs = isSameSecret(keyedHash(secret, message), proof) || isOurs;
-    return isOurs;
+  all(): readonly Uint8Array[] {
+    return this.#ring.filter((secret) => secret !== null);
+  }
+
+  /** The HMAC-SHA256 of the message with the first secret. */
+  authenticate(message: Uint8Array): Uint8Array | undefined {
+    const secret = this.first();
+    return secret && keyedHash(secret, message);
   }
 }
 
-/** Validates a secret and returns its bytes. Errors never show it. @throws DisgoverError `ERR_BAD_KEY`. */
-export function bytesOfSecret(secret: unknown, name = 'secret'): Uint8Array {
+/** The bytes of a secret, or `null` for the word `none`. Errors never show it. @throws DisgoverError `ERR_BAD_KEY`. */
+export function secretOrNone(secret: unknown, name = 'secret'): Uint8Array | null {
   const badKey = (got: string) =>
     new DisgoverError('BAD_KEY', `${name}: need ${SECRET_BYTES} bytes, as they are or in base64, ${got}`);
   const ofLength = (bytes: Uint8Array) => {
     if (bytes.length === SECRET_BYTES) return bytes;
     throw badKey(`got ${bytes.length}`);
   };
-  if (secret instanceof Uint8Array) return ofLength(secret.slice());
+  if (secret === null) return null;
+  if (secret instanceof Uint8Array) return ofLength(new Uint8Array(secret));
   if (typeof secret !== 'string') throw badKey(`got ${typeName(secret)}`);
-  const text = checkContactId(checkNotEmpty('BAD_KEY', name, secret).trim());
+  const trimmed = checkNotEmpty('BAD_KEY', name, secret).trim();
+  if (trimmed === 'none') return null;
+  const text = checkContactId(trimmed);
   if (text instanceof Refusal) throw badKey('not canonical base64');
   return ofLength(bytesOfContactId(text));
 }

@@ -15,22 +15,24 @@ export interface HelloSide {
   readonly dialledId?: ContactId | undefined;
   /** Refuses a peer without a key. Also set for an id that has proved a key before. */
   readonly requiresIdentity?: boolean;
-  /** Refuses peers that do not prove the group's secret. */
-  readonly requiresSecret?: boolean;
+  /** Set if the session is in clear text, although this node requires a secret. */
+  readonly lacksSecret?: boolean;
   /** Lets a twin (another process with our own id) continue to its PROOF. */
   readonly mayBeTwin?: boolean;
 }
 
+export const CANNOT_ENCRYPT =
+  'the peer runs disgover 0.9.0 or older, which cannot encrypt: restart all nodes together with this release, as the changelog says';
 const TOO_OLD = 'the peer runs disgover 0.7.0 or older: upgrade it to 0.9.0 or later, or stop it';
 
 /**
  * Why the peer is refused, or `undefined`. The order of the checks decides which code a peer with several
- * errors gets: version, group, own id, contact, expected ids, key, announced proofs.
+ * errors gets: version, group, own id, contact, expected ids, secret, key.
  */
 export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
   const { own, group, dialledId } = side;
   const { min, max } = protocolVersions;
-  const { minVersion, maxVersion, key, contact, provesSecret } = hello;
+  const { minVersion, maxVersion, key, contact } = hello;
   if (Math.max(minVersion, min) > Math.min(maxVersion, max))
     return new Refusal(
       'VERSION_MISMATCH',
@@ -47,9 +49,10 @@ export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
     return new Refusal('ID_MISMATCH', `expected ${dialledId}, got ${contact.id}`);
   if (hello.expectedId !== undefined && !equalBytes(hello.expectedId, own.idBytes))
     return new Refusal('ID_MISMATCH', `the peer expected an id other than ${own.id}`);
+  if (hello.hasOldSecret) return new Refusal('VERSION_MISMATCH', CANNOT_ENCRYPT);
+  if (side.lacksSecret) return new Refusal('BAD_SECRET', 'the peer has no secret');
   if (key !== undefined && !contact.hasId(idBytesOfKey(key)))
     return new Refusal('ID_KEY_MISMATCH', `${contact.id} is not the id of the key`);
   if (side.requiresIdentity && key === undefined) return new Refusal('KEY_REQUIRED', 'the peer has no key');
-  if (side.requiresSecret && !provesSecret) return new Refusal('BAD_SECRET', 'the peer proves no secret');
   return undefined;
 }

@@ -34,16 +34,11 @@ const LIFETIME_MS = 4 * 3_600_000;
 export const PORT_CHECK_MS = 10 * 60_000;
 export const UNDIALLED_MS = 1.5 * PORT_CHECK_MS;
 
-/** The longest time from a connection to the start of its session. */
-const CONNECTING_MS = 2 * limits.handshakeMs;
-
 export class IdleSessions {
   readonly #host: SessionHost;
   // In the order in which they became idle. Bounded by `maxSessions`.
   readonly #sessions = new Set<Session>();
   #dialledAt: number;
-  /** Sessions that have started before this time may rely on a former secret. */
-  #trustedFrom = Number.NEGATIVE_INFINITY;
 
   constructor(host: SessionHost) {
     this.#host = host;
@@ -72,12 +67,6 @@ export class IdleSessions {
     this.#dialledAt = this.#host.now();
   }
 
-  /** Keeps none of the present sessions, so that each peer must pass a new handshake after its next unused minute. */
-  onCredentialsChanged(): void {
-    this.#trustedFrom = this.#host.now() + CONNECTING_MS;
-    this.closeAll();
-  }
-
   closeAll(): void {
     for (const session of this.#sessions) session.closeIdle();
   }
@@ -98,7 +87,7 @@ export class IdleSessions {
     const peer = session.peer as EncodedContact;
     // The peer's key spreads the ends of sessions that have started together.
     const isOld = now() - session.startedAt > LIFETIME_MS * (1 + (peer.key.at(-1) as number) / 255);
-    if (isOld || session.startedAt < this.#trustedFrom || this.#isPortInDoubt) return false;
+    if (isOld || this.#isPortInDoubt) return false;
     if (idleMs !== undefined) return true;
     // A hook is asked only at a handshake, and we cannot tell when its verdict changes.
     const hasAdmitHook = admit !== undefined || extensions?.isStrict === true;

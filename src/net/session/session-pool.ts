@@ -3,7 +3,7 @@
 import { hostOfEndpoint } from '../../base/address/host.js';
 import { oldestOfMost } from '../../base/address/oldest-of-most.js';
 import type { Link, Transport, TransportInfo } from '../../base/contracts/transport.js';
-import { DisgoverError } from '../../base/errors.js';
+import { DisgoverError, type Refusal } from '../../base/errors.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -162,8 +162,8 @@ export class SessionPool {
     return known?.ms === undefined ? this.#host.roundTrip : known;
   }
 
-  /** Starts a session on an incoming link. `type`: the name of the transport. */
-  accept(accepted: Link, type: string): void {
+  /** Starts a session on an incoming link. `type`: the name of the transport. With a `refusal`, the peer gets only that. */
+  accept(accepted: Link, type: string, refusal?: Refusal): void {
     const link = new GuardedLink(accepted, this.#host.onError);
     if (this.#isClosed) return link.close();
     if (this.#unproved.size >= limits.unprovedSessions) {
@@ -173,6 +173,7 @@ export class SessionPool {
     const session = new Session(link, type, this.#host);
     if (this.#host.mayConnect?.(link.remote) === false)
       return session.close('RATE_LIMITED', 'too many connections');
+    if (refusal !== undefined) return session.refuse(refusal.code, refusal.detail);
     this.#unproved.add(session);
     this.#start(session);
   }
@@ -198,6 +199,10 @@ export class SessionPool {
     const mayFollowLoss = !session.hasBeenIdle && this.now() - this.#linkLostAt < LOSS_CHECK_MS;
     if (mayFollowLoss) session.closeIdle();
     else this.#keepOrClose(session);
+  }
+
+  onSecretsChanged(): void {
+    for (const session of [...this.#active, ...this.idle.all]) session.checkSecret();
   }
 
   /** Marks an address as this node's own, so that it is never dialled. */
@@ -291,7 +296,9 @@ export class SessionPool {
     for (const session of this.#active) {
       if (!session.isDialled || session.nonce === undefined || !equalBytes(session.nonce, nonce)) continue;
       session.isOurselves = true;
-      if (session.dialledAddress !== undefined) this.#dialler.rememberOwn(session.dialledAddress, 'reached');
+      // Anybody on the way can turn a dial back. That must not hide another node's address for good.
+      const { dialledAddress: address, dialledId: id } = session;
+      if (address !== undefined && id === undefined) this.#dialler.rememberOwn(address, 'reached');
       return true;
     }
     return false;

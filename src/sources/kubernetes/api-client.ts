@@ -7,6 +7,7 @@ import { tryJson } from '../../io/files/parse-json.js';
 import { checkWholePems } from '../../io/sockets/pem.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
+import { checkMaySendToken } from '../source-url.js';
 import type { Access } from './access.js';
 
 /** Enough for about 1,000 slices of 100 endpoints. */
@@ -101,6 +102,8 @@ export class ApiClient {
     checkWholePems('kubernetes: ', credentials);
     const options = { ...credentials, headers: { ...headers, accept: 'application/json' }, agent };
     const hasToken = Object.keys(options.headers).some((name) => name.toLowerCase() === 'authorization');
+    if (hasToken || credentials.auth)
+      checkMaySendToken('kubernetes', url.hostname, url.protocol === 'https:', 'use an https:// server');
     const isAnonymous = !hasToken && !credentials.cert && !credentials.auth;
     return { response: await get(url, options, this.#context), isAnonymous };
   }

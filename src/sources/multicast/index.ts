@@ -22,7 +22,7 @@ const EMPTY_HINT =
  */
 export function multicast(source: string | MulticastOptions): BootstrapSource {
   const target = resolveTarget(source);
-  return sourceOfChanges(
+  const heard = sourceOfChanges(
     `multicast ${endpoint(target.address, target.port)}`,
     async function* (signal, node) {
       const beacon = new Beacon(target, node);
@@ -38,4 +38,5 @@ export function multicast(source: string | MulticastOptions): BootstrapSource {
       }
     },
   );
+  return { ...heard, hearsAnybody: true };
 }

@@ -12,7 +12,7 @@ import { pemOf } from '../../io/sockets/pem.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
 import { sourceOfChanges } from '../seed-changes.js';
-import { badSource, checkSourceInteger } from '../source-url.js';
+import { badSource, checkMaySendToken, checkSourceInteger } from '../source-url.js';
 
 export interface RegistryOptions {
   /** The URL of the list: `http://127.0.0.1:8642/v1/contacts`. Its query is passed on unchanged. */
@@ -50,6 +50,8 @@ export function registry(source: string | RegistryOptions): BootstrapSource {
   const { intervalMs = 10_000, timeoutMs = 5_000 } = given;
   const url = checkUrl(given.url);
   checkNotEmpty('BAD_SOURCE', 'registry: tokenFile', given.tokenFile);
+  if (given.tokenFile !== undefined)
+    checkMaySendToken('registry', url.hostname, url.protocol === 'https:', 'use https://');
   checkSourceInteger('registry: intervalMs', intervalMs, 500, 86_400_000);
   checkSourceInteger('registry: timeoutMs', timeoutMs, 10, 60_000);
   return sourceOfChanges(`registry ${url.origin}${url.pathname}`, async function* (signal, { runtime }) {

@@ -1,7 +1,14 @@
 import { checkHost } from '../../base/address/host.js';
 import { checkNotEmpty, DisgoverError } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { badSource, checkScheme, checkSourceInteger, parseSourceUrl, textsOf } from '../source-url.js';
+import {
+  badSource,
+  checkMaySendToken,
+  checkScheme,
+  checkSourceInteger,
+  parseSourceUrl,
+  textsOf,
+} from '../source-url.js';
 
 export interface SerfOptions {
   /** The RPC host of any Serf agent. Default `127.0.0.1`. */
@@ -47,6 +54,7 @@ export function resolveSerfOptions(source: string | SerfOptions): ResolvedSerfOp
   if (authKey !== undefined && typeof authKey !== 'string')
     throw new DisgoverError('BAD_SOURCE', 'serf: authKey must be a string');
   checkNotEmpty('BAD_SOURCE', 'serf: authKey', authKey);
+  if (authKey !== undefined) checkMaySendToken('serf', host, false, 'ask a Serf agent on this machine');
   if (typeof tags !== 'object' || tags === null || Object.values(tags).some((tag) => typeof tag !== 'string'))
     throw new DisgoverError('BAD_SOURCE', 'serf: tags must be an object of strings');
   checkSourceInteger('serf: port', port, 1, 65_535);

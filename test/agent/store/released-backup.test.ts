@@ -50,8 +50,8 @@ describe('a backup of release 0.6.0', () => {
       unpack('0.6.0/backup', dataDir);
       const flags = { 'http.listen': '127.0.0.1:0', data_dir: dataDir };
       const unprotected = await configure({ file: undefined, environment: {}, flags });
-      const code = await checkStart(unprotected, '/srv/disgover/conf.d').catch(({ code }) => code);
-      expect(code).to.equal('ERR_CONFIG_NOT_FOUND');
+      const code = await checkStart(unprotected).catch(({ code }) => code);
+      expect(code).to.equal('ERR_PROTECTION_DROPPED');
       await withAgents(1, { dataDir }, async ([{ cluster }]) => {
         expect(cluster.get({ name: 'db' })?.data).to.deep.equal({ port: 5432 });
       });

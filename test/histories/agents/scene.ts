@@ -113,6 +113,7 @@ export class AgentScene extends Scene<AgentHistory, Machine> {
     const path = this.isNested ? 'pool.members' : 'members';
     const optionsOf = (slot: number) => ({
       k: history.k,
+      ...this.secret,
       ...arbiters[history.arbiter](path),
       ...(history.hasKeeper && slot === 0 && { keepers: [addressOf(this.world.machines[0] as Machine)] }),
     });

@@ -57,6 +57,7 @@ export class BarePeer {
         seenNonces: new SeenNonces(),
         onSignature: () => {},
       },
+      newChannel: () => undefined,
       roundTrip: new SharedRoundTrip(),
       onOpen: () => {},
       onMember: () => {},

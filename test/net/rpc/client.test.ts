@@ -143,13 +143,13 @@ describe('RpcClient', () => {
   });
 
   context('when the link has died silently', () => {
-    /** A client with a session, over which nothing that is sent in the next 100 ms is answered. */
+    /** A client with a session, whose link a NAT has dropped. */
     const silenced = async () => {
       const scene = await setUp();
       const { world, near, far, ping } = scene;
       await world.run(ping(far.contact));
-      world.network.freeze('far');
-      world.runtime.setTimer(100, () => world.network.thaw('far'));
+      world.network.idleTimeoutMs = 5_000;
+      await world.runtime.advance(6_000);
       return { ...scene, session: near.pool.get(far.contact) };
     };
 
@@ -197,8 +197,17 @@ describe('RpcClient', () => {
     });
 
     it('keeps a link over which other frames arrive', async () => {
-      const { world, near, far, ping, session } = await silenced();
+      let isBusy = false;
+      const { world, near, far, ping } = await setUp({
+        throttle: () => (isBusy ? new Promise(() => {}) : undefined),
+      });
+      await world.run(ping(far.contact));
+      const session = near.pool.get(far.contact);
+      isBusy = true;
       const asked = expectCode(ping(far.contact), 'ERR_TIMEOUT');
+      world.runtime.setTimer(50, () => {
+        isBusy = false;
+      });
       await world.runtime.advance(100);
       await world.run(ping(far.contact));
       await world.run(asked);

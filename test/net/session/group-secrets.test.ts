@@ -6,85 +6,46 @@ import { expectThrowsCode } from '../../support/expect-code.js';
 
 const secretOf = (byte: number) => new Uint8Array(32).fill(byte);
 const [A, B, C] = [secretOf(0xa), secretOf(0xb), secretOf(0xc)];
-const message = Uint8Array.of(1, 2, 3);
-const proofOf = (ring: SecretRing) => new GroupSecrets(ring).prover()?.(message);
+const listOf = (ring: SecretRing) => new GroupSecrets(ring).all();
 
 describe('GroupSecrets', () => {
   it('reads the same secret from bytes and from base64, also with a trailing line break', () => {
     const text = Buffer.from(A).toString('base64');
-    expect(proofOf(text)).to.deep.equal(proofOf(A));
-    expect(proofOf(`${text}\n`)).to.deep.equal(proofOf(A));
+    for (const ring of [A, text, `${text}\n`]) expect(listOf(ring)).to.deep.equal([A]);
   });
 
-  it('proves the first of a list, and accepts each', () => {
-    const ring = new GroupSecrets([A, B]);
-    expect(ring.prover()?.(message)).to.deep.equal(proofOf(A));
-    for (const [proof, isOurs] of [
-      [proofOf(A), true],
-      [proofOf(B), true],
-      [proofOf(C), false],
-      [undefined, false],
-      [new Uint8Array(0), false],
-      [new Uint8Array(32), false],
-    ] as const)
-      expect(ring.accepts(proof, message)).to.equal(isOurs);
-  });
-
-  it('accepts a proof over its own message only', () => {
-    expect(new GroupSecrets(A).accepts(proofOf(A), Uint8Array.of(1, 2, 4))).to.equal(false);
-  });
-
-  const rings: readonly [string, SecretRing, { proves: boolean; isRequired: boolean }][] = [
-    ['none', [], { proves: false, isRequired: false }],
-    ['one', A, { proves: true, isRequired: true }],
-    ['none, with one that may come', [null, A], { proves: false, isRequired: false }],
-    ['one that may be missing', [A, null], { proves: true, isRequired: false }],
-    ['one of two', [A, B], { proves: true, isRequired: true }],
-    ['none at all, in a list', [null], { proves: false, isRequired: false }],
+  const rings: readonly [string, SecretRing, Uint8Array | undefined, 'undecided' | 'open' | 'closed'][] = [
+    ['no list', [], undefined, 'undecided'],
+    ['the word none', 'none', undefined, 'open'],
+    ['only null', [null], undefined, 'open'],
+    ['one secret', A, A, 'closed'],
+    ['null before a secret', [null, A], undefined, 'open'],
+    ['none after a secret', [A, 'none'], A, 'open'],
+    ['three secrets', [A, B, C], A, 'closed'],
   ];
-  for (const [what, ring, { proves, isRequired }] of rings) {
-    it(`${proves ? 'proves' : 'does not prove'} and ${isRequired ? 'requires' : 'does not require'} ${what}`, () => {
+  for (const [what, ring, first, state] of rings)
+    it(`is ${state} with ${what}, and dials ${first ? 'with the first' : 'in clear text'}`, () => {
       const secrets = new GroupSecrets(ring);
-      expect([secrets.prover() !== undefined, secrets.isRequired]).to.deep.equal([proves, isRequired]);
-      expect(secrets.accepts(undefined, message)).to.equal(!isRequired);
+      expect(secrets.first()).to.deep.equal(first);
+      expect([secrets.isUndecided, secrets.isRequired]).to.deep.equal([
+        state === 'undecided',
+        state === 'closed',
+      ]);
     });
-  }
-
-  it('accepts any peer if it has no secret', () => {
-    expect(new GroupSecrets().accepts(proofOf(A), message)).to.equal(true);
-    expect(new GroupSecrets([null, B]).accepts(proofOf(A), message)).to.equal(false);
-  });
 
   it('keeps its secrets when the given bytes change', () => {
-    const given = A.slice();
+    const given = Buffer.from(A);
     const ring = [given, B];
     const secrets = new GroupSecrets(ring);
     given.fill(0);
     ring.length = 0;
-    expect(secrets.prover()?.(message)).to.deep.equal(proofOf(A));
+    expect(secrets.all()).to.deep.equal([A, B]);
   });
 
-  describe('replace', () => {
-    it('proves and accepts the new secrets from then on', () => {
-      const secrets = new GroupSecrets(A);
-      secrets.replace(B);
-      expect(secrets.prover()?.(message)).to.deep.equal(proofOf(B));
-      expect(secrets.accepts(proofOf(A), message)).to.equal(false);
-    });
-
-    it('lets an earlier prover keep its secret', () => {
-      const secrets = new GroupSecrets(A);
-      const prove = secrets.prover();
-      secrets.replace(B);
-      expect(prove?.(message)).to.deep.equal(proofOf(A));
-    });
-
-    it('changes nothing when one of the new secrets is invalid', () => {
-      const secrets = new GroupSecrets(A);
-      expectThrowsCode(() => secrets.replace([B, 'x']), 'ERR_BAD_KEY');
-      expect(secrets.accepts(proofOf(A), message)).to.equal(true);
-      expect(secrets.accepts(proofOf(B), message)).to.equal(false);
-    });
+  it('changes nothing when one of the new secrets is invalid', () => {
+    const secrets = new GroupSecrets(A);
+    expectThrowsCode(() => secrets.replace([B, 'x']), 'ERR_BAD_KEY');
+    expect(secrets.all()).to.deep.equal([A]);
   });
 
   const bad: readonly [string, unknown, 'ERR_BAD_KEY' | 'ERR_BAD_OPTION'][] = [
@@ -99,6 +60,7 @@ describe('GroupSecrets', () => {
     ['a list in the list', [[A]], 'ERR_BAD_KEY'],
     ['a hole in the list', [A, undefined], 'ERR_BAD_KEY'],
     ['null', null, 'ERR_BAD_OPTION'],
+    ['false', false, 'ERR_BAD_OPTION'],
     ['a number', 5, 'ERR_BAD_OPTION'],
     ['an object', {}, 'ERR_BAD_OPTION'],
     ['too many', Array(limits.secrets + 1).fill(A), 'ERR_BAD_OPTION'],

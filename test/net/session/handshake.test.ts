@@ -8,8 +8,8 @@ import { expectRefusal } from '../../support/expect-code.js';
 import { hear, type Passing, Shaking, type ShakingOptions, shake } from '../../support/handshakes.js';
 import { idOf } from '../../support/ids.js';
 
-const secretOf = (byte: number) => new Uint8Array(32).fill(byte);
-const [A, B] = [secretOf(0xa), secretOf(0xb)];
+const hashOf = (byte: number) => new Uint8Array(32).fill(byte);
+const [A, B] = [hashOf(0xa), hashOf(0xb)];
 
 function pair(options: ShakingOptions = {}, other: ShakingOptions = options) {
   const a = new Shaking('a', { identity: Identity.generate(), ...options });
@@ -154,16 +154,18 @@ describe('Handshake', () => {
       expectRefusal(shake(b, a).dialler.refusal, 'KEY_REQUIRED');
     });
 
-    it('proves the secret of their group', () => {
-      const { a, b } = pair({ identity: undefined, secret: A });
-      const { dialler, dialled } = shake(a, b);
+    it('sends an empty PROOF if the session is encrypted', () => {
+      const { a, b } = pair({ identity: undefined });
+      const { dialler, dialled } = shake(a, b, { noiseHashes: [A, A] });
       expect([dialler.isSatisfied, dialled.isSatisfied]).to.deep.equal([true, true]);
-      expect([dialler.sent?.identity, dialler.sent?.secret?.length]).to.deep.equal([undefined, 32]);
+      expect(dialler.sent).to.deep.equal({ type: 'proof' });
+      const withoutProof = shake(a, b, { noiseHashes: [A, A], proofOfDialler: () => undefined });
+      expect(withoutProof.dialled.isSatisfied).to.equal(false);
     });
   });
 
   context('with a proof that is wrong', () => {
-    const wrong: readonly [string, ShakingOptions, Passing, 'BAD_SIGNATURE' | 'BAD_SECRET'][] = [
+    const wrong: readonly [string, ShakingOptions, Passing, 'BAD_SIGNATURE'][] = [
       [
         'a signature that is not by the key',
         {},
@@ -177,14 +179,7 @@ describe('Handshake', () => {
         { proofOfDialler: proof({ identity: { how: 'keyed', bytes: A } }) },
         'BAD_SIGNATURE',
       ],
-      ['another secret', { secret: A }, { proofOfDialler: proof({ secret: B }) }, 'BAD_SECRET'],
-      [
-        'no secret, though it was announced',
-        { secret: A },
-        { proofOfDialler: proof({ secret: undefined }) },
-        'BAD_SECRET',
-      ],
-      ['a secret that was not announced', {}, { proofOfDialler: proof({ secret: A }) }, 'BAD_SECRET'],
+      ['a proof from another encrypted session', {}, { noiseHashes: [A, B] }, 'BAD_SIGNATURE'],
     ];
     for (const [what, options, passing, code] of wrong) {
       it(`refuses ${what}, and caches no key`, () => {
@@ -209,19 +204,6 @@ describe('Handshake', () => {
       expectRefusal(mirrored.dialled.refusal, 'BAD_SIGNATURE', 'a wrong keyed proof');
     });
 
-    it('refuses its own proof of the group secret when it is reflected', () => {
-      const { a, b } = pair({ identity: undefined, secret: A });
-      let proofOfDialled: Uint8Array | undefined;
-      const mirrored = shake(a, b, {
-        proofOfDialled: (frame) => {
-          proofOfDialled = frame;
-          return frame;
-        },
-        proofOfDialler: () => proofOfDialled,
-      });
-      expectRefusal(mirrored.dialled.refusal, 'BAD_SECRET');
-    });
-
     it('refuses an id that is not that of the key', () => {
       const { a, b } = pair();
       const { publicKey } = Identity.generate();
@@ -235,9 +217,9 @@ describe('Handshake', () => {
   });
 
   context('when a man in the middle removes parts', () => {
-    for (const part of ['key', 'exchangeKey', 'remembered', 'provesSecret'] as const) {
+    for (const part of ['key', 'exchangeKey', 'remembered'] as const) {
       it(`does not go on without ${part}`, () => {
-        const { a, b } = pair({ secret: [A, null] });
+        const { a, b } = pair();
         shake(a, b);
         for (const side of ['helloOfDialler', 'helloOfDialled'] as const) {
           const without = hello({ [part]: undefined });
@@ -302,68 +284,19 @@ describe('Handshake', () => {
     });
 
     it('refuses its proof when the nonce was forgotten', () => {
-      const { a, b } = pair({ secret: A });
+      const { a, b } = pair();
       const recorded: Uint8Array[] = [];
       const record = (frame: Uint8Array | undefined) => {
         recorded.push(frame as Uint8Array);
         return frame as Uint8Array;
       };
       shake(a, b, { helloOfDialler: record, proofOfDialler: record });
-      const forgetful = new Shaking('b', { identity: b.context.identity, secret: A });
+      const forgetful = new Shaking('b', { identity: b.context.identity });
       const { dialled } = shake(a, forgetful, {
         helloOfDialler: () => recorded[0] as Uint8Array,
         proofOfDialler: () => recorded[1],
       });
       expectRefusal(dialled.refusal, 'BAD_SIGNATURE');
-    });
-  });
-
-  context('with secrets', () => {
-    const rings: readonly [string, ShakingOptions['secret'], ShakingOptions['secret'], boolean][] = [
-      ['the same', A, A, true],
-      ['another', A, B, false],
-      ['one and none', A, undefined, false],
-      ['one and one that is about to be used', A, [A, B], true],
-      ['one that follows another', [A, B], [B, A], true],
-      ['one that has followed another', [B, A], B, true],
-      ['one and one no longer used', A, B, false],
-      ['none and one that may come', undefined, [null, A], true],
-      ['one that may come and one that may be missing', [null, A], [A, null], true],
-      ['one that may be missing and one that must not', [A, null], A, true],
-      ['none and one that must not be missing', [null, A], A, false],
-    ];
-    for (const [what, ours, theirs, isWelcome] of rings) {
-      it(`${isWelcome ? 'lets' : 'does not let'} nodes talk that have ${what}`, () => {
-        for (const identity of [Identity.generate(), undefined]) {
-          const { a, b } = pair(
-            { secret: ours, identity } as ShakingOptions,
-            { secret: theirs } as ShakingOptions,
-          );
-          for (const [one, other] of [
-            [a, b],
-            [b, a],
-          ] as const) {
-            const { dialler, dialled } = shake(one, other);
-            expect(dialler.isSatisfied && dialled.isSatisfied).to.equal(isWelcome);
-            const codes = [dialler, dialled].flatMap(({ refusal }) => refusal?.code ?? []);
-            if (!isWelcome) expect(new Set(codes)).to.deep.equal(new Set(['BAD_SECRET']));
-          }
-        }
-      });
-    }
-
-    it('proves the secret that its HELLO announced, although it was replaced meanwhile', () => {
-      for (const ring of [[], [null], B, [B, A]]) {
-        const { a, b } = pair({ secret: A }, { secret: [A, B] });
-        const { dialled } = shake(a, b, { between: () => a.context.secrets.replace(ring) });
-        expect(dialled.refusal).to.equal(undefined);
-      }
-    });
-
-    it('checks against the current secrets, and refuses a removed one', () => {
-      const { a, b } = pair({ secret: A });
-      const { dialled } = shake(a, b, { between: () => b.context.secrets.replace(B) });
-      expectRefusal(dialled.refusal, 'BAD_SECRET');
     });
   });
 
@@ -384,7 +317,7 @@ describe('Handshake', () => {
     it('refuses a PROOF that HELLO did not announce', () => {
       const { a, b } = pair({ identity: undefined }, { identity: undefined });
       const { dialled } = shake(a, b, {
-        proofOfDialler: () => encode({ type: 'proof', secret: A }).slice(),
+        proofOfDialler: () => encode({ type: 'proof' }).slice(),
       });
       expectRefusal(dialled.refusal, 'BAD_FRAME');
     });

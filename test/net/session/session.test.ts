@@ -254,11 +254,30 @@ describe('Session', () => {
     }
   });
 
-  const strict: readonly [string, () => PeerOptions][] = [
+  for (const [what, options] of [
     ['a secret', () => ({ secret })],
     ['a key of everybody', () => ({ ...keyed(), requiresIdentity: true })],
+  ] as const)
+    it(`answers a first read after one round trip where a group asks for ${what}`, async () => {
+      const { world, a, b } = await pair(options(), options());
+      const session = await world.run(a.pool.dial(b.contact));
+      const startMs = world.runtime.now();
+      await world.run(pingOver(session, b.contact.id));
+      expect(world.runtime.now() - startMs).to.equal(20);
+    });
+
+  it('keeps a watch out of an encrypted first message, which anybody could send again', async () => {
+    const { world, a, b } = await pair({ secret }, { secret });
+    const session = await world.run(a.pool.dial(b.contact));
+    const asked = session.pending.request((id) => ({ ...announcing(id), watch: true }), 'nodes', {});
+    const settledMs = asked.catch(() => {}).then(() => world.runtime.now());
+    const startMs = world.runtime.now();
+    expect((await world.run(settledMs)) - startMs).to.equal(40);
+  });
+
+  const strict: readonly [string, () => PeerOptions][] = [
     ['leave of a hook', () => ({ admit: () => true })],
-    ['all three', () => ({ ...keyed(), secret, requiresIdentity: true, admit: async () => true })],
+    ['a key and leave of a hook', () => ({ ...keyed(), requiresIdentity: true, admit: async () => true })],
   ];
   for (const [what, options] of strict) {
     context(`where a group asks for ${what}`, () => {
@@ -300,26 +319,9 @@ describe('Session', () => {
     });
   }
 
-  context('when the secret becomes optional while an early request waits', () => {
-    it('still answers the requests in order', async () => {
-      const { world, b } = await pair({}, { secret });
-      const stranger = await Stranger.dialling(world, 'b', { secret });
-      stranger.raw.send(ping(1, b.contact.id));
-      await world.runtime.advance(100);
-      b.secrets.replace([secret, null]);
-      stranger.raw.send(ping(2, b.contact.id));
-      await world.runtime.advance(100);
-      stranger.hear();
-      stranger.prove();
-      await world.runtime.advance(100);
-      expect(stranger.raw.types.filter((type) => type === 'pong')).to.have.length(2);
-      expect(b.codes).to.deep.equal([]);
-    });
-  });
-
   context('when it ends while a request waits for the proof', () => {
     it('fails the request with the reason', async () => {
-      const { world, a } = await pair({ secret }, {});
+      const { world, a } = await pair({ admit: () => true }, {});
       await world.raw('raw');
       const session = await world.run(a.pool.dial(addressOf('raw')));
       const asked = Promise.all([pingOver(session, idOf('raw')), pingOver(session, idOf('raw'))]);
@@ -489,10 +491,7 @@ describe('Session', () => {
         return true;
       };
       const { world, b } = await pair({}, { secret, admit });
-      const stranger = await Stranger.dialling(world, 'b', { secret: new Uint8Array(32) });
-      await world.runtime.advance(100);
-      stranger.hear();
-      stranger.prove();
+      await Stranger.dialling(world, 'b');
       await world.runtime.advance(100);
       expect([isAsked, b.ends]).to.deep.equal([false, ['BAD_SECRET']]);
     });

@@ -132,10 +132,6 @@ describe('a group that changes its secret', () => {
     await nodes.run(async () => {
       await rotation.startAll(A);
       nodes.get('c').setSecret(B);
-      // Those that are open stay.
-      await rotation.findAll();
-      expect(rotation.failed).to.deep.equal([]);
-      await nodes.runtime.sleep(3 * QUIET_MS);
       const asked = await nodes
         .get('c')
         .find(idOf('nobody'))

@@ -284,7 +284,7 @@ export class Bootstrap implements BootstrapView {
       transport: transports[0]?.name as string,
       contact: () => self.contact.contact,
       // Authenticates the bytes with the group's secret, if there is one.
-      seal: (bytes) => secrets.prover()?.(joinBytes([SEAL_PREFIX, bytes])),
+      seal: (bytes) => secrets.authenticate(joinBytes([SEAL_PREFIX, bytes])),
     };
   }
 

@@ -50,12 +50,15 @@ export class Merger {
     return mayBeOtherNetwork && this.#mayTry() ? this.#merge(listedNodes, ALL_BUCKETS) : undefined;
   }
 
-  onFindNode({ target }: FindNode, { peer, isGuest }: Session): void {
+  onFindNode({ target }: FindNode, session: Session): void {
+    const { peer, isGuest } = session;
     const { key } = this.#deps.self.contact;
     if (!('key' in target) || !equalBytes(target.key, key) || isGuest || !peer?.addresses.length) return;
     const bucket = bucketIndex(key, peer.key);
-    if (bucket !== undefined && this.#mayTry())
-      void this.#ask(peer, key).then((nodes) => this.#merge(nodes, bucket));
+    session.whenGenuine(() => {
+      if (bucket !== undefined && this.#mayTry())
+        void this.#ask(peer, key).then((nodes) => this.#merge(nodes, bucket));
+    });
   }
 
   #mayTry(): boolean {

@@ -18,7 +18,7 @@ async function startInTurn(nodes: SimulatedGroup, optionsOfFirst: StartOptions) 
 describe('a new node that may run alone', () => {
   const causes = {
     BAD_SECRET: { secret },
-    NOT_ADMITTED: { admit: () => false },
+    NOT_ADMITTED: { admit: () => false, requireIdentity: false },
     ID_MISMATCH: { id: idOf('second') },
   };
   for (const [code, options] of Object.entries(causes))

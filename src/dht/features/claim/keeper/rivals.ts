@@ -5,10 +5,11 @@
 // of an operator would otherwise give two owners in silence. A keeper that *gives way* stays young while the cause responds.
 // It still renews leases, so no running owner suffers.
 
+import type { TransportInfo } from '../../../../base/contracts/transport.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { limits } from '../../../../base/limits.js';
 import { LatestMap } from '../../../../base/runtime/latest-map.js';
-import { placeTextOf } from '../../../../base/wire/addresses.js';
+import { addressKey, placeTextOf } from '../../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import type { Seating } from '../../../../base/wire/messages.js';
 import type { RpcClient } from '../../../../net/rpc/client.js';
@@ -56,6 +57,9 @@ export class Rivals {
   /** The last word from each seat. So a keeper that restarts with another list leaves its old one at once. */
   readonly #heard = new LatestMap<string, Seating & { readonly at: number }>(limits.sessions);
 
+  /** The addresses at which a dial has met a node of 0.9.0 that no session can be opened with, because it cannot encrypt. */
+  readonly #oldAddresses = new LatestMap<string, TransportInfo>(limits.keepers);
+
   constructor(deps: RivalsDeps, keeper: OwnKeeper) {
     this.#deps = deps;
     this.#keeper = keeper;
@@ -69,7 +73,18 @@ export class Rivals {
     if (session.isKeeper || this.#keeper.isYoung) void this.#ask(session);
   }
 
+  /** Only our own dials count. Otherwise any outsider could keep this keeper young. */
+  onTooOld(address: TransportInfo): void {
+    this.#oldAddresses.set(addressKey(address), address);
+    this.#onOldNode(placeTextOf({ addresses: [address] }));
+  }
+
   askPeers(): void {
+    for (const [key, address] of this.#keeper.isYoung ? [...this.#oldAddresses] : []) {
+      this.#oldAddresses.delete(key);
+      // If the node is still there, `onTooOld` is called again.
+      this.#deps.client.askSeating(address).catch(() => {});
+    }
     for (const [, session] of [...this.#peers])
       if (session.isKeeper || this.#keeper.isYoung) void this.#ask(session);
   }
@@ -87,7 +102,7 @@ export class Rivals {
         : client.askSeatingOver(known));
       if (seating !== undefined) this.onSeating(seating, peer);
       else if (session.knowsKeepers) this.#peers.delete(peer.id);
-      else this.#onOldNode(peer);
+      else this.#onOldNode(placeTextOf(peer) || peer.id);
     } catch {
       if (known.endedBy && this.#peers.get(peer.id) === known) this.#peers.delete(peer.id);
     }
@@ -95,9 +110,9 @@ export class Rivals {
   }
 
   /** Such a node cannot win a name once most nodes are new. So a keeper that is of age has nothing to fear. */
-  #onOldNode(peer: EncodedContact): void {
+  #onOldNode(where: string): void {
     if (!this.#keeper.isYoung) return;
-    const why = `a node of disgover 0.9.0 (${placeTextOf(peer) || peer.id}) may own names: stop all that claim, and upgrade the listening nodes, as the changelog says`;
+    const why = `a node of disgover 0.9.0 (${where}) may own names: stop all that claim, and upgrade the listening nodes, as the changelog says`;
     this.#keeper.onConflict({ why, givesWay: true, stopsDeploy: true });
   }
 

@@ -1,0 +1,2 @@
+export const loadCipher: typeof import('./load.js').loadCipher = async () =>
+  (await import('./load.js')).loadCipher();

@@ -1,0 +1,7 @@
+// A page loads the cipher only if it has a secret, or listens (`load.browser.ts`).
+
+import { Channel } from './channel.js';
+
+export function loadCipher(): typeof Channel | Promise<typeof Channel> {
+  return Channel;
+}
