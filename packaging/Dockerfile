@@ -12,6 +12,7 @@ RUN install --directory --owner 1000 --group 1000 --mode 0700 /var/lib/disgover
 USER 1000:1000
 ENV DISGOVER_DATA_DIR=/var/lib/disgover
 VOLUME /var/lib/disgover
+# To listen on a network, the agent needs the group's secret: docker run --env DISGOVER_SECRET …
 # Probes on port 8642: GET /v1/live for liveness, without a token; GET /v1/health for readiness.
 # A restart does not help an agent that waits for its cluster, so /v1/health is no liveness probe.
 EXPOSE 6742 8642

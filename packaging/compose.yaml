@@ -7,6 +7,7 @@ x-agent: &agent
   restart: unless-stopped
   environment:
     DISGOVER_SEEDS: tcp://agent-1:6742,tcp://agent-2:6742,tcp://agent-3:6742
+    DISGOVER_SECRET: ${DISGOVER_SECRET:?set it to the line that disgover secret FILE writes}
     DISGOVER_GRACE: 30s
     DISGOVER_HTTP_LISTEN: 0.0.0.0:8642
     DISGOVER_HTTP_ALLOWED_HOSTS: agent-1,agent-2,agent-3

@@ -11,7 +11,14 @@ import { descriptorBudget } from '../../transports/sockets/idle-sockets.js';
 import { checkNodesFit } from './descriptors.js';
 import type { Command, Cost, Step } from './network.js';
 
-const PEERS = ['dht-rpc', 'dht-rpc-tuned', 'libp2p', 'libp2p-tuned', 'disgover-tls'] as const;
+const PEERS = [
+  'dht-rpc',
+  'dht-rpc-tuned',
+  'libp2p',
+  'libp2p-tuned',
+  'disgover-open',
+  'disgover-tls',
+] as const;
 /** The adapters that store entities, where their names differ from those of the columns. */
 const ADAPTERS: Readonly<Record<string, string>> = {
   disgover: 'disgover-tcp',
@@ -22,7 +29,7 @@ const ADAPTERS: Readonly<Record<string, string>> = {
 export const flags = {
   nodes: integer(32, 1_000, 'nodes; they need the square of this in file descriptors', 64),
   entities: integer(4, 100, 'entities of each node', 10),
-  peers: choices(PEERS, 'the libraries to compare with', ['dht-rpc', 'dht-rpc-tuned']),
+  peers: choices(PEERS, 'the libraries to compare with', ['disgover-open', 'dht-rpc', 'dht-rpc-tuned']),
   rounds: integer(1, 15, 'networks of each library; a figure is their median', 3),
   silence: integer(0, 600, 'seconds without requests before each cold step', 70),
   joins: flag('stops after the first registers, for which a larger network fits'),

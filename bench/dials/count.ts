@@ -7,7 +7,8 @@ export interface CountOptions {
   readonly nodes: number;
   readonly samples: number;
   readonly 'round-trip': number;
-  readonly secret: boolean;
+  /** Whether the group has no secret. Only then can signatures and requests be counted. */
+  readonly open: boolean;
   readonly seed: number;
 }
 
@@ -26,13 +27,17 @@ const UPKEEP_MS = 120_000;
 /** The peers of an operation dial back within this many round trips after its end. */
 const AFTERMATH = 6;
 
+export function figuresOf(isOpen: boolean): readonly (keyof Sample)[] {
+  return ['dials', 'accepts', ...(isOpen ? (['signatures', 'requests'] as const) : []), 'roundTrips'];
+}
+
 /** Resolves to the samples of each operation. @throws if a find has a wrong result. */
 export async function countDials(options: CountOptions): Promise<Record<string, readonly Sample[]>> {
   const { samples, 'round-trip': roundTrip } = options;
   const runtime = new VirtualRuntime({ seed: options.seed });
   const latencyMs = { min: 0.46 * roundTrip, max: 0.54 * roundTrip };
   const network = new SimulatedNetwork(runtime, { latencyMs });
-  const secret = options.secret && { secret: runtime.randomBytes(32) };
+  const secret = !options.open && { secret: runtime.randomBytes(32) };
   const members: Member[] = [];
   const anyMember = () => members[runtime.integer(options.nodes)] as Member;
   let hosts = 0;

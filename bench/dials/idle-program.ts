@@ -25,7 +25,7 @@ const steps = {
       : current;
     runtime = new build.VirtualRuntime({ seed: options.seed });
     network = new build.SimulatedNetwork(runtime, { latencyMs: options['round-trip'] / 2 });
-    const secret = options.secret && { secret: runtime.randomBytes(32) };
+    const secret = !options.open && { secret: runtime.randomBytes(32) };
     heapBefore = (await used()).heap;
     while (nodes.length < options.nodes) {
       const inner = build.memory({ network, host: `host-${nodes.length}` });

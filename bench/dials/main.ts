@@ -6,14 +6,14 @@ import { file, flag, type Given, integer, seed, text } from '../../test/support/
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { record } from '../../test/support/runs/results.js';
 import { meanOf } from '../../test/support/runs/stats.js';
-import { countDials } from './count.js';
+import { countDials, figuresOf } from './count.js';
 import type { IdleCost } from './idle-program.js';
 
 export const flags = {
   nodes: integer(30, 10_000, 'nodes', 128),
   samples: integer(5, 10_000, 'of each operation', 50),
   'round-trip': integer(1, 1_000, 'milliseconds between two nodes and back', 50),
-  secret: flag('the group has a secret'),
+  open: flag('the group has no secret, so that signatures and requests can be counted too'),
   idle: flag('measures an idle hour instead: dials, heap and CPU time'),
   released: text('with --idle, a built clone of an earlier release, which is measured too'),
   seed: seed(1),
@@ -22,12 +22,12 @@ export const flags = {
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
   if (parameters.idle) return runIdleHour(parameters);
-  const { nodes, 'round-trip': roundTrip, secret, json } = parameters;
+  const { nodes, 'round-trip': roundTrip, open, json } = parameters;
   const operations = await countDials(parameters);
-  const columns = ['dials', 'accepts', 'signatures', 'requests', 'roundTrips'] as const;
-  console.log(`dials / ${nodes} nodes, ${roundTrip} ms, ${secret ? 'with' : 'without'} a secret, cold`);
+  const columns = figuresOf(open);
+  console.log(`dials / ${nodes} nodes, ${roundTrip} ms, ${open ? 'without' : 'with'} a secret, cold`);
   printTable([
-    ['mean', 'dials', 'accepts', 'signatures', 'requests', 'round trips'],
+    ['mean', ...columns.map((column) => column.replace('roundTrips', 'round trips'))],
     ...Object.entries(operations).map(([name, samples]) => [
       name,
       ...columns.map((column) => digits(meanOf(samples.map((sample) => sample[column])), 2)),

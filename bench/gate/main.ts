@@ -9,7 +9,7 @@ import { flag, type Given, parametersOf } from '../../test/support/runs/flags.js
 import { digits, printTable } from '../../test/support/runs/report.js';
 import { writeJson } from '../../test/support/runs/results.js';
 import { meanOf } from '../../test/support/runs/stats.js';
-import { countDials } from '../dials/count.js';
+import { countDials, figuresOf } from '../dials/count.js';
 import { flags as dialsFlags } from '../dials/main.js';
 import { flags as hopsFlags, hopsOf } from '../hops/options.js';
 import { compare, type Figure, type Standing } from './compare.js';
@@ -23,10 +23,9 @@ const hopsCases = [
   '--model --nodes 10000 --lookups 300 --networks 1 --adversaries 0.2 --attack fresh --paths 4',
 ];
 
-const dialsCases = ['--nodes 100 --samples 40'];
+const dialsCases = ['--nodes 100 --samples 40', '--nodes 100 --samples 40 --open'];
 
 const HOPS_FIGURES = ['hops', 'requests', 'requestsToEnd', 'bytes', 'bytesToEnd', 'recall'] as const;
-const DIALS_FIGURES = ['dials', 'accepts', 'signatures', 'requests'] as const;
 
 type Baseline = Readonly<Record<string, Standing>>;
 
@@ -57,11 +56,12 @@ async function hops(args: readonly string[]): Promise<Standing> {
 }
 
 async function dials(args: readonly string[]): Promise<Standing> {
-  const operations = Object.entries(await countDials(parametersOf(args, dialsFlags)));
-  const entries = operations.flatMap(([operation, samples]) =>
-    DIALS_FIGURES.map((name) => {
+  const options = parametersOf(args, dialsFlags);
+  const entries = Object.entries(await countDials(options)).flatMap(([operation, samples]) =>
+    figuresOf(options.open).flatMap((name) => {
       const counts = samples.map((sample) => sample[name]);
-      return [`${operation}: ${name}`, rounded({ mean: meanOf(counts), interval: intervalOf(counts) })];
+      if (counts.some(Number.isNaN)) return [];
+      return [[`${operation}: ${name}`, rounded({ mean: meanOf(counts), interval: intervalOf(counts) })]];
     }),
   );
   return { figures: Object.fromEntries(entries) };

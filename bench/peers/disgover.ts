@@ -19,31 +19,41 @@ import type { Address, Library, PeerNode, Pingable, StartOptions } from './peer.
 
 const hub = new Hub();
 
-export const overTcp = library('disgover-tcp', () => tcp());
-export const overTls = library('disgover-tls', () => tcp({ tls: mutualTls }));
-export const overWs = library('disgover-ws', () => ws());
-export const inMemory = library('disgover-memory', () => memory({ network: hub }));
+/** The usual setting. It is the same in all processes of a benchmark. */
+const WITH_SECRET = { secret: new Uint8Array(32).fill(1) };
+
+export const overTcp = library('disgover-tcp', () => ({ transport: tcp(), ...WITH_SECRET }));
+export const openOverTcp = library('disgover-open', () => ({ transport: tcp() }));
+export const overTls = library('disgover-tls', () => ({ transport: tcp({ tls: mutualTls }) }));
+export const overWs = library('disgover-ws', () => ({ transport: ws(), ...WITH_SECRET }));
+export const inMemory = library('disgover-memory', () => ({ transport: memory({ network: hub }) }));
+
+interface Setting {
+  readonly transport: Transport;
+  readonly secret?: Uint8Array;
+}
 
 /** Over TCP, and what is pinged is an object of the application's, which is checked and encoded at each call. */
-export const startByHand = (): Promise<Pingable> => start(Disgover, tcp(), { seeds: [] }, true);
+export const startByHand = (): Promise<Pingable> =>
+  start(Disgover, { transport: tcp(), ...WITH_SECRET }, { seeds: [] }, true);
 
-/** Another build of disgover, over TCP. */
+/** Another build of disgover, over TCP and with a secret. */
 export async function ofPackage(folder: string): Promise<Library> {
   const other = await exportsOf<{ Disgover: typeof Disgover; tcp: typeof tcp }>(folder, [
     '',
     '/transports/tcp',
   ]);
-  return library(folder, () => other.tcp(), other.Disgover);
+  return library(folder, () => ({ transport: other.tcp(), ...WITH_SECRET }), other.Disgover);
 }
 
-function library(name: string, transport: () => Transport, engine = Disgover): Library {
+function library(name: string, setting: () => Setting, engine = Disgover): Library {
   return {
     name,
     finds: 'entities',
     k: 20,
     keyOf: (id) => createHash('sha256').update(id, 'base64').digest(),
     unusedId,
-    start: (options) => start(engine, transport(), options),
+    start: (options) => start(engine, setting(), options),
   };
 }
 
@@ -53,16 +63,19 @@ function unusedId(): string {
 
 async function start(
   engine: typeof Disgover,
-  plain: Transport,
+  { transport: plain, ...secret }: Setting,
   options: StartOptions,
   isByHand = false,
 ): Promise<PeerNode> {
-  const { seeds, isCrowded = false, counts = false } = options;
+  const { seeds, isCrowded = false } = options;
+  // Requests cannot be counted on an encrypted link.
+  const counts = options.counts && secret.secret === undefined;
   const transport = isCrowded && plain.name !== 'memory' ? new SparingTransport(plain) : plain;
   let requests = 0;
   if (counts) watchRequests(transport, () => requests++);
   const node = await engine.start({
     transport,
+    ...secret,
     seeds: seeds.map(contactOf),
   });
   return {

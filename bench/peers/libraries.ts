@@ -4,6 +4,7 @@ import type { Library } from './peer.js';
 
 const libraries: Readonly<Record<string, () => Promise<Library>>> = {
   'disgover-tcp': async () => (await import('./disgover.js')).overTcp,
+  'disgover-open': async () => (await import('./disgover.js')).openOverTcp,
   'disgover-tls': async () => (await import('./disgover.js')).overTls,
   'disgover-ws': async () => (await import('./disgover.js')).overWs,
   'disgover-memory': async () => (await import('./disgover.js')).inMemory,
