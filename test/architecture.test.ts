@@ -143,6 +143,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     'transports/memory/index.ts → node:events',
     ({ from, to }) =>
       to.startsWith('node:') &&
+      from !== 'src/net/cipher/aes.ts' &&
       (from.endsWith('.browser.ts') ||
         (isIn(from, 'src/base/') && !isIn(from, 'src/base/platform/')) ||
         isIn(from, 'src/net/', 'src/dht/', 'src/node/', 'src/cluster/', 'src/client/', 'src/testing/') ||

@@ -1,7 +1,6 @@
 // Refuses the options of `startAgent` and `agent.reload` that an agent would ignore or misread.
 
 import { DisgoverError } from '../base/errors.js';
-import { limits } from '../base/limits.js';
 import { badOption, checkInteger } from '../base/option-checks.js';
 import { checkOptions, type Kinds } from '../base/option-kinds.js';
 import { checkOptionNames } from '../base/option-names.js';
@@ -11,6 +10,7 @@ import { GroupSecrets } from '../net/session/group-secrets.js';
 import { checkScopes } from './http/guards/tokens.js';
 import type { HttpOptions } from './http/options.js';
 import type { AgentOptions } from './interface.js';
+import { agentLimits } from './limits.js';
 
 const OPTIONS: Kinds<AgentOptions> = {
   node: 'object',
@@ -74,7 +74,7 @@ export function checkAgentOptions(where: string, options: AgentOptions): void {
 function checkHttp(where: string, http: HttpOptions): void {
   checkOptions(where, http, HTTP_OPTIONS);
   if (http.port !== undefined) checkInteger(`${where}.port`, http.port, 0, 65_535);
-  const numbers = Object.fromEntries(Object.keys(limits.http).map((name) => [name, 'number'] as const));
+  const numbers = Object.fromEntries(Object.keys(agentLimits.http).map((name) => [name, 'number'] as const));
   checkOptions<Record<string, number>>(`${where}.limits`, http.limits ?? {}, numbers);
   for (const token of http.tokens ?? []) {
     checkOptions(`${where}.tokens`, token, { token: 'string', scopes: 'strings' });

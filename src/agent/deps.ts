@@ -32,6 +32,8 @@ export interface AgentDeps {
   readonly diskSpace: () => DiskSpace | undefined;
   /** Those in use, which may be older than their files. */
   readonly certificates: () => readonly CertificateEnd[];
+  /** Why other agents would refuse the certificate of the node, if they would. */
+  readonly whyUntrusted: () => string | undefined;
   readonly reloads: Reloads;
   /** Why services differ from the configuration, if they do. */
   readonly servicesProblem: () => string | undefined;

@@ -24,8 +24,10 @@ type Finding = readonly [message: string | undefined, subject?: string];
 const sources: Readonly<Record<string, (deps: AgentDeps) => readonly Finding[]>> = {
   reload: ({ reloads }) => [[reloads.problem]],
   services: ({ servicesProblem }) => [[servicesProblem()]],
-  certificate: ({ certificates, runtime }) =>
-    certificates().map((end) => ofCertificate(end, wallClock(runtime))),
+  certificate: ({ certificates, whyUntrusted, runtime }) => [
+    ...certificates().map((end) => ofCertificate(end, wallClock(runtime))),
+    [whyUntrusted(), 'authority'],
+  ],
   disk: ({ diskSpace }) => [[ofDisk(diskSpace())]],
   name: ({ cluster }) => ofNames(cluster),
   sessions: ({ node }) =>

@@ -139,7 +139,7 @@ function checkSendable(contact: ContactArgument<unknown, string>): void {
     );
   if (Object.hasOwn(contact, 'name') && (contact.name ?? contact.id) === undefined)
     throw new DisgoverError('NAME_WITHOUT_ID', 'a name must be a string, got undefined');
-  let room: number = limits.http.bodyBytes;
+  let room: number = limits.httpBodyBytes;
   const count = (key: string, value: unknown) => {
     if (isLostInJson(value)) {
       const kind = typeof value === 'number' ? value : `a ${typeName(value)}`;
@@ -147,7 +147,7 @@ function checkSendable(contact: ContactArgument<unknown, string>): void {
     }
     room -= typeof value === 'string' ? value.length : 1;
     if (room >= 0) return value;
-    const detail = `more than ${limits.http.bodyBytes} B, and a contact may have ${limits.contactBytes} B`;
+    const detail = `more than ${limits.httpBodyBytes} B, and a contact may have ${limits.contactBytes} B`;
     throw new DisgoverError('CONTACT_TOO_LARGE', detail);
   };
   try {

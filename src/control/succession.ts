@@ -1,10 +1,10 @@
 // Notices when members know decisions that the log does not have, and begins a higher epoch, which supersedes
 // those decisions. This happens after a backup was restored, or the store was lost.
 
-import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import type { AuthorityHost } from '../cluster/control/authority.js';
 import type { LogPosition } from '../cluster/control/decisions.js';
+import { clusterLimits } from '../cluster/limits.js';
 import type { ControlLog } from './log/control-log.js';
 
 /** Time between two checks during a conflict. Usually the log has caught up before the first one. */
@@ -138,7 +138,7 @@ export class Succession {
     // A restored log may not record that it took over another cluster, and would then refuse that cluster's
     // members.
     const isLost = (id: string) => id !== decided.cluster && !decided.former.includes(id);
-    if (decided.former.length < limits.formerClusters && former.some(isLost)) return false;
+    if (decided.former.length < clusterLimits.formerClusters && former.some(isLost)) return false;
     if (cluster !== decided.cluster) return decided.former.includes(cluster) && epoch < decided.epoch;
     if (epoch !== decided.epoch) return epoch < decided.epoch;
     const [known] = log.known(entry - 1, 1);

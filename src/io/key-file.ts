@@ -125,6 +125,8 @@ function secretOf(text: string, where: string): Uint8Array {
 async function read(path: string, options: KeyFileOptions): Promise<Uint8Array> {
   checkOptions('disgover/key-file', options, { onWarning: 'function' });
   const { onWarning } = options;
+  if (path === undefined)
+    throw new DisgoverError('KEY_FILE_UNREADABLE', 'the path is undefined: is its variable set?');
   const bytes = await readSecretFile(path, 'KEY_FILE_UNREADABLE', limits.keyFileBytes, 'BAD_KEY');
   const { mode } = await stat(path).catch(() => ({ mode: OWNER_ALONE }));
   // Windows reports mode 0666 for every file.

@@ -57,7 +57,7 @@ describe('an agent as a service', () => {
     const environment = Object.fromEntries(
       Array.from(text.matchAll(/^Environment=(\w+)=(.*)$/gm), (line) => line.slice(1)),
     );
-    const flags = { 'http.listen': '127.0.0.1:0' };
+    const flags = { 'http.listen': '127.0.0.1:0', secret_file: 'none' };
     const { options } = await configure({ file: undefined, environment, flags });
     expect(options.graceMs).to.equal(30_000);
   });
@@ -70,7 +70,7 @@ describe('an agent as a service', () => {
   });
 
   it('exits with 71 if the host lacks its address', async () => {
-    expect(await exitCodeWith('listen = "tcp://192.0.2.1:0"')).to.equal(71);
+    expect(await exitCodeWith('listen = "tcp://192.0.2.1:0"\nsecret_file = "none"')).to.equal(71);
   });
 
   for (const [what, flags] of [

@@ -122,7 +122,15 @@ describe('the guide to securing a cluster', () => {
       expect(await isAccepted(agent, { transport: tcp() }), step).to.equal(isOpen);
       expect((await host.read()).notes.join().includes('every node may join')).to.equal(isOpen);
     }
-    host.write('secret', 'none\n');
+    for (const step of steps) {
+      const withoutVariable = { cwd: host.folder, env: {}, stdio: 'ignore' } as const;
+      expect(() =>
+        execFileSync('sh', ['-c', step.replace('/etc/disgover/', '')], withoutVariable),
+      ).to.throw();
+    }
+    await host.reload();
+    expect(await isAccepted(agent, { transport: tcp() })).to.equal(false);
+    host.write('secret', '\n');
     await expectCode(host.reload(), 'ERR_BAD_KEY');
   });
 

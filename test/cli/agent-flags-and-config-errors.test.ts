@@ -11,8 +11,8 @@ import { built, endAll, run } from '../support/command.js';
 /** What is wrong with the command line: arguments → exit code, message. */
 const refused: [args: string[], code: number, message: RegExp][] = [
   [['--sed', 'a'], 64, /^UNKNOWN_FLAG: "--sed" \(did you mean "--seed"\)$/],
-  [['--store=etcd://u:secret@a:1'], 64, /^UNKNOWN_FLAG: "--store=etcd:\*\*\*@a:1"/],
-  [['--control', 'etcd://u:secret@a:1?x'], 64, /^BAD_URL: --control: .* got "etcd:\/\/u:\*\*\*@a:1\?x"$/],
+  [['--store=etcd://u:secret@a:1'], 64, /^UNKNOWN_FLAG: "--store"/],
+  [['--control', 'etcd://u:secret@a:1?x'], 64, /^BAD_URL: --control: .* got "etcd:\/\/…@a:1\?…"$/],
   [['--data'], 64, /^MISSING_VALUE: "--data <directory>"$/],
   [['--name', 'a', '--name', 'b'], 64, /^DUPLICATE_FLAG: --name "a" and "b"$/],
   [['--http', '127.0.0.1:abc'], 64, /^BAD_PORT: --http: integer 0\.\.65535, got "abc"$/],
@@ -40,7 +40,7 @@ const refused: [args: string[], code: number, message: RegExp][] = [
     /^CONFIG_NOT_FOUND: "\/absent" cannot be read: ENOENT, no such file or directory$/,
   ],
   [
-    ['--listen', '192.0.2.1:0'],
+    ['--listen', '192.0.2.1:0', '--secret-file', 'none'],
     71,
     /^ADDRESS_NOT_AVAILABLE: --listen: tcp:\/\/192\.0\.2\.1:0: this host has no such address$/,
   ],

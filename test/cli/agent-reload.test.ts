@@ -21,7 +21,7 @@ describe('disgover agent', () => {
     const write = (name: string) =>
       writeFile(
         path,
-        `name = "${name}"\nexpect = 1\n[http]\nlisten = "127.0.0.1:0"\ntoken_file = "tokens"\n`,
+        `name = "${name}"\nexpect = 1\nsecret_file = "none"\n[http]\nlisten = "127.0.0.1:0"\ntoken_file = "tokens"\n`,
       );
     await write('a');
     await writeFile(tokens, `${old} read\n`);

@@ -1,15 +1,26 @@
+import { expect } from 'chai';
 import sinon from 'sinon';
 import { optionsOfFlags } from '../../src/cli/input/group-options.js';
+import { createSecretFile } from '../../src/io/files/private-file.js';
+import { loadSecrets } from '../../src/io/key-file.js';
+import { withDataFolder } from '../support/data-folder.js';
+import { expectCode } from '../support/expect-code.js';
 
 describe("a command in an agent's environment", () => {
   afterEach(() => sinon.restore());
+  const optionsIn = (environment: object) => {
+    sinon.stub(process, 'env').value(environment);
+    return optionsOfFlags({}, { notice() {} } as never);
+  };
 
-  it('says that it does not read the secret file, unless it has a secret', async () => {
-    const notice = sinon.spy();
-    sinon.stub(process, 'env').value({ DISGOVER_SECRET_FILE: 'secret' });
-    await optionsOfFlags({}, { notice } as never);
-    process.env.DISGOVER_SECRET = Buffer.alloc(32, 1).toString('base64');
-    await optionsOfFlags({}, { notice } as never);
-    sinon.assert.calledOnceWithMatch(notice, '--secret-file');
+  it("reads the agent's secret file", () =>
+    withDataFolder(async (path) => {
+      await createSecretFile(path);
+      expect((await optionsIn({ DISGOVER_SECRET_FILE: path })).secret).to.deep.equal(await loadSecrets(path));
+    }));
+
+  it('names the variable if it is empty', async () => {
+    const error = await expectCode(optionsIn({ DISGOVER_SECRET_FILE: '' }), 'ERR_BAD_OPTION');
+    expect(error.message).to.include('DISGOVER_SECRET_FILE is empty');
   });
 });

@@ -127,7 +127,7 @@ const refused: [args: string[], code: number, message: string | RegExp][] = [
   [['node', '--tls-name', 'cluster'], 64, /^BAD_OPTION: TLS needs/],
   [['node', '--secret', 'x'], 64, 'UNKNOWN_FLAG: "--secret" (did you mean "--secret-file")'],
   [['node', '--listen', '0.0.0.0:0'], 64, /^BAD_OPTION: --advertise: /],
-  [['node', '--listen', '192.0.2.1:0'], 71, /^ADDRESS_NOT_AVAILABLE: /],
+  [['node', '--listen', '192.0.2.1:0', '--secret-file', 'none'], 71, /^ADDRESS_NOT_AVAILABLE: /],
   [
     ['node', '--register', '{"name":\n 1, }'],
     65,

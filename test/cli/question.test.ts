@@ -53,7 +53,7 @@ describe('a command that asks an agent', () => {
 
   before(async () => {
     agent = await startAgent({
-      node: { transport: tcp({ host: '127.0.0.1', port: 0 }) },
+      node: { transport: tcp({ host: '127.0.0.1', port: 0 }), secret: 'none' },
       http: { host: '127.0.0.1', port: 0, tokens: [{ token: secret, scopes: ['read'] }] },
     });
     other = createServer((_request, response) => response.end('<h1>hello</h1>'));

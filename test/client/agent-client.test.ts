@@ -36,7 +36,7 @@ describe('AgentClient', () => {
   let client: AgentClient;
 
   const start = async (http = {}) => {
-    const node = { transport: tcp({ host: '127.0.0.1', port: 0 }) };
+    const node = { transport: tcp({ host: '127.0.0.1', port: 0 }), secret: 'none' };
     agent = await startAgent({ node, http: { host: '127.0.0.1', port, ...http } });
   };
 

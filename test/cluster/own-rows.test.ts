@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { ContactId } from '../../src/base/id/contact-id.js';
-import { limits } from '../../src/base/limits.js';
 import { Directory } from '../../src/cluster/directory/directory.js';
 import { OwnRows } from '../../src/cluster/hosting/own-rows.js';
+import { clusterLimits } from '../../src/cluster/limits.js';
 import { LocalRegistrations } from '../../src/dht/entities/contacts/local-registrations.js';
 import { encodedOf } from '../support/contacts.js';
 import { idOf } from '../support/ids.js';
@@ -94,12 +94,12 @@ describe('OwnRows', () => {
   it('keeps new registrations back while there is no room, and lists them as soon as there is @slow', () => {
     const { registrations, directory, register, data } = started();
     const contact = encodedOf('any');
-    const rows = Array.from({ length: limits.rows - 1 }, (_, i) => ({
+    const rows = Array.from({ length: clusterLimits.rows - 1 }, (_, i) => ({
       number: i + 1,
       id: `${i}` as ContactId,
       contact,
     }));
-    directory.apply({ origin: other, after: 0, upTo: limits.rows, rows, part: 'last' });
+    directory.apply({ origin: other, after: 0, upTo: clusterLimits.rows, rows, part: 'last' });
     for (const name of ['x', 'y', 'z']) register(name);
     registrations.delete(idOf('z'));
     register('x', 2);

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai';
 import { Guard } from '../../src/agent/http/guards/guard.js';
-import { limits } from '../../src/base/limits.js';
+import { agentLimits } from '../../src/agent/limits.js';
 import type { ClusterChange } from '../../src/cluster/index.js';
 import { whyOutside } from '../../src/cluster/twins/twins.js';
 import type { DisgoverOptions } from '../../src/index.js';
@@ -156,7 +156,7 @@ describe('a second process with the key of a member', () => {
       await sleep(2_000);
       const guard = new Guard({
         host: '127.0.0.1',
-        limits: limits.http,
+        limits: agentLimits.http,
         runtime: world.runtime,
         state: () => 'ready',
         whyOutside: () => whyOutside(second.cluster),

@@ -22,7 +22,7 @@ const listeners = {
 describe('too many unproved connections from one address', () => {
   for (const [name, transport] of Object.entries(listeners)) {
     it(`evict only each other, at a port of ${name}`, async () => {
-      const node = await Disgover.start({ transport: transport() });
+      const node = await Disgover.start({ transport: transport(), secret: 'none' });
       const { port } = node.contact.transport as { port: number };
       const come = async (host: string) => {
         const socket = connect({ port, host }).on('error', () => undefined);

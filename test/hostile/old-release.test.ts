@@ -46,3 +46,19 @@ describe('a peer with the HELLO of release 0.7.0', () => {
     expect(victim.node.snapshot().warnings).to.deep.include({ ...warning, count: 1 });
   });
 });
+
+describe('a node of 0.9.0 with a secret', () => {
+  const OLD_SECRET_PART = [4, new Uint8Array()] as const;
+  const secret = new Uint8Array(32).fill(1);
+
+  it('is told that the versions differ, and its peer says what to do', async () => {
+    const victim = await Victim.start({ transport: tcp({ host: '127.0.0.1' }), secret });
+    const peer = await RawPeer.connect(victim.address);
+    peer.hello({ parts: [OLD_SECRET_PART] });
+    const code = await peer.expectEnd();
+    const { warnings } = victim.node.snapshot();
+    await victim.close();
+    expect(code).to.equal('VERSION_MISMATCH');
+    expect(warnings.map(({ message }) => message).join()).to.include('restart all nodes together');
+  });
+});

@@ -183,7 +183,7 @@ describe('disgover with a control plane', () => {
         await before.command.ended;
         const { code, stdout } = await runQuickly(...copy);
         expect(code).to.equal(0);
-        expect(stdout).to.include('etcd://disgover:***@').and.not.include('secret');
+        expect(stdout).to.include('etcd://…@').and.not.include('secret');
         const after = await Agent.start('--control', etcd, '--data', folder);
         await after.leads(2);
         await after.logs('found', 'lead', 'join', 'epoch', 'lead');

@@ -126,7 +126,14 @@ describe('disgover node', () => {
   });
 
   it('advertises the address of --advertise, and merges contacts with the arbiter of --arbiter', async () => {
-    const node = await startNodeQuickly('--listen', '0.0.0.0:0', '--advertise', 'tcp://127.0.0.1:6742');
+    const node = await startNodeQuickly(
+      '--listen',
+      '0.0.0.0:0',
+      '--advertise',
+      'tcp://127.0.0.1:6742',
+      '--secret-file',
+      'none',
+    );
     expect(node.address).to.equal('tcp://127.0.0.1:6742');
     const set = ['--arbiter', 'g-set:workers,leases'];
     const seed = await startNodeQuickly(...set);

@@ -45,6 +45,7 @@ describe('an agent with a folder of configuration files', () => {
     withFolder(async ({ start, write, host }) => {
       const tokenOf = (scope: string) => `${scope}-0123456789abcdef`;
       await write('.tokens', ['write', 'admin'].map((scope) => `${tokenOf(scope)} ${scope}\n`).join(''));
+      await write('open.toml', 'secret_file = "none"');
       await write('http.toml', 'http.token_file = ".tokens"');
       await start();
       const reloadAs = (scope: string) => new AgentClient({ url: host, token: tokenOf(scope) }).reload();
@@ -58,7 +59,9 @@ describe('an agent with a folder of configuration files', () => {
       await write('http.toml', '');
       await expectCode(reloadAs('admin'), 'ERR_RELOAD_FAILED');
       await write('http.toml', '# no tokens');
-      expect((await reloadAs('admin')).notes.join()).to.include('http.token_file is no longer set');
+      await expectCode(reloadAs('admin'), 'ERR_RELOAD_FAILED');
+      await write('http.toml', 'http.token_file = "none"');
+      await reloadAs('admin');
       expect((await fetch(`http://${host}/v1/members`)).status).to.equal(200);
     }),
   );

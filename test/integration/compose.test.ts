@@ -28,7 +28,8 @@ describe('packaging/compose.yaml', () => {
 
   it('is valid, and its three agents form a healthy cluster', async () => {
     const args = ['--file', join(root, 'packaging/compose.yaml'), 'config', '--format', 'json'];
-    const { stdout } = await promisify(execFile)(condaPath('docker-compose'), args, { env: {} });
+    const env = { DISGOVER_SECRET: Buffer.alloc(32, 1).toString('base64') };
+    const { stdout } = await promisify(execFile)(condaPath('docker-compose'), args, { env });
     const services = Object.entries<Service>(JSON.parse(stdout).services);
     for (const [, { build, ports }] of services) {
       expect(existsSync(join(build.context, build.dockerfile))).to.equal(true);

@@ -170,7 +170,7 @@ describe('the documents', () => {
   it('have a node that gets a new key at each start, and refuses a node without the secret @slow', async () => {
     writeFileSync(join(folder, 'group.secret'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
     const started = inFolder(sample('secured-node'));
-    const rest = `const options = { transport: tcp(), group: 'shop-production', seeds: [node.contact] };
+    const rest = `const options = { transport: tcp(), seeds: [node.contact] };
       const stranger = await Disgover.start({ ...options, logger: { debug() {}, info() {}, warn() {}, error() {} } });
       console.log(stranger.state, await stranger.find('Zg==').catch(({ cause }) => cause.code));
       await Promise.all([stranger.close(), node.close()]);

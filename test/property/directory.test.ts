@@ -11,9 +11,9 @@ import { vectorClock } from '../../arbiters/vector-clock.js';
 import type { Arbiter } from '../../src/base/contracts/arbiter.js';
 import type { Contact } from '../../src/base/contracts/contact.js';
 import { Identity } from '../../src/base/identity/identity.js';
-import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Batch } from '../../src/cluster/directory/batch.js';
+import { clusterLimits } from '../../src/cluster/limits.js';
 import { DirectoryMember } from '../support/directory-members.js';
 import { idOf } from '../support/ids.js';
 import { sized } from '../support/size.js';
@@ -51,7 +51,7 @@ const step = fc.oneof(
   often(fc.record({ type: fc.constant('arrive' as const), which: fc.nat(50), isTwice: fc.boolean() })),
   often(fc.record({ type: fc.constant('lose' as const), which: fc.nat(50) })),
   seldom(fc.record({ type: fc.constant('restart' as const), at: member, hasStore: fc.boolean() })),
-  seldom(fc.record({ type: fc.constant('wait' as const), ms: fc.constantFrom(1, limits.endedMs) })),
+  seldom(fc.record({ type: fc.constant('wait' as const), ms: fc.constantFrom(1, clusterLimits.endedMs) })),
 );
 
 type Step = typeof step extends fc.Arbitrary<infer Each> ? Each : never;

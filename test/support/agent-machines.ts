@@ -6,8 +6,8 @@ import { type AgentPlatform, startAgentOn } from '../../src/agent/agent.js';
 import { makeApp } from '../../src/agent/http/app.js';
 import { Permits } from '../../src/agent/http/watch/permits.js';
 import type { Agent, AgentOptions } from '../../src/agent/index.js';
+import { agentLimits } from '../../src/agent/limits.js';
 import { Identity } from '../../src/base/identity/identity.js';
-import { limits } from '../../src/base/limits.js';
 import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import type { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
@@ -228,7 +228,7 @@ export class Machine {
         return failing.has(tcp) ? { status: 'critical', reason: this.#world.failure } : undefined;
       },
       serveHttp: async (deps) => {
-        const own = { permits: new Permits(() => limits.http) };
+        const own = { permits: new Permits(() => agentLimits.http) };
         this.#app = makeApp(Object.assign(Object.create(deps), own));
         return { url: `http://${this.host}`, reload() {}, close: async () => {} };
       },

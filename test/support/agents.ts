@@ -4,6 +4,9 @@ import { type Agent, type AgentOptions, startAgent } from '../../src/agent/index
 import { tcp } from '../../transports/tcp/index.js';
 import { StallFreeRuntime } from './stall-free-runtime.js';
 
+/** Agents with tokens need a secret. */
+export const SECRET = new Uint8Array(32).fill(7);
+
 type Given = Partial<Omit<AgentOptions, 'node'>> & { readonly node?: Partial<AgentOptions['node']> };
 
 /** Starts one after the other, runs `use`, and closes them. `options`: of each. */
@@ -26,9 +29,16 @@ export function startBeside(other: Agent | undefined, { node, ...options }: Give
   const seeds = other === undefined ? [] : [other.node.contact];
   const transport = tcp({ host: '127.0.0.1', port: 0 });
   const http = { host: '127.0.0.1', port: 0 };
+  const hasTokens = Boolean(options.http?.tokens?.length);
   return startAgent({
     http,
     ...options,
-    node: { transport, seeds, runtime: new StallFreeRuntime(), ...node },
+    node: {
+      transport,
+      seeds,
+      runtime: new StallFreeRuntime(),
+      ...(hasTokens && { secret: SECRET }),
+      ...node,
+    },
   });
 }

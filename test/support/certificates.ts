@@ -9,7 +9,7 @@ export const pem = (name: string): string =>
 export const pair = (name: string) => ({ cert: pem(`${name}.crt`), key: pem(`${name}.key`) });
 
 /** A node that others know by its certificate, and that trusts the same authority. */
-export const serverTls: TlsOptions = { ...pair('server'), ca: pem('ca.crt') };
+export const serverTls: TlsOptions = { ...pair('server'), ca: pem('ca.crt'), requestCert: false };
 
 /** The same, for a server that requires a client certificate of that authority. */
-export const mutualTls: TlsOptions = { ...serverTls, requestCert: true };
+export const mutualTls: TlsOptions = { ...pair('server'), ca: pem('ca.crt') };

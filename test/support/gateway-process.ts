@@ -11,7 +11,13 @@ const nodeFor = (i: number) => nodes[i % nodes.length] as Disgover;
 const calls = {
   async start({ count, transports, seeds }: { count: number; transports: TcpOptions[]; seeds: string[] }) {
     for (let i = 0; i < count; i++)
-      nodes.push(await Disgover.start({ transport: transports.map((options) => tcp(options)), seeds }));
+      nodes.push(
+        await Disgover.start({
+          transport: transports.map((options) => tcp(options)),
+          seeds,
+          secret: new Uint8Array(32).fill(7),
+        }),
+      );
   },
   async register(names: string[]) {
     for (const [i, name] of names.entries()) await nodeFor(i).register({ name });

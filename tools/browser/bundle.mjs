@@ -61,6 +61,9 @@ async function bundle(input, groups = []) {
     resolve: { conditionNames: ['browser', 'disgover-source', 'import'] },
     // lru-cache reads `process` only to warn about options that are not used here.
     transform: { target: 'es2022', define: { process: 'undefined' } },
+    optimization: { inlineConst: { mode: 'all', pass: 3 } },
+    // No module is imported for its side effects. Without this, pages would load the unused random source of @stablelib.
+    treeshake: { moduleSideEffects: false, propertyReadSideEffects: false },
     plugins: [forBuckets],
     output: {
       dir: directory,

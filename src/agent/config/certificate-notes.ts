@@ -16,18 +16,24 @@ export function certificateNotes(listening: Listening, nameOf: (key: KeyName) =>
   if (cert === undefined) return [];
   const chain = certificatesIn(cert);
   const [leaf] = chain as [X509Certificate];
-  const authorities = ca === undefined ? undefined : certificatesIn(ca);
-  const [certFile, caFile] = [nameOf('tls.cert_file'), nameOf('tls.ca_file')];
+  const certFile = nameOf('tls.cert_file');
   const notes = [...new Set(servername === undefined ? hostsOf(listening) : [servername])]
     .filter((host) => (isIP(host) ? leaf.checkIP(host) : leaf.checkHost(host)) === undefined)
     .map((host) => `${certFile} does not name ${quote(host)}: other agents will refuse new sessions`);
-  if (authorities && !isTrusted(leaf, chain, authorities))
-    notes.push(
-      `${certFile} was not issued by a CA in ${caFile}: agents with that file will refuse new sessions`,
-    );
   if (chain.some(({ validTo }) => msUntil(validTo) < 0))
     notes.push(`${certFile} has an expired intermediate certificate: other agents may refuse new sessions`);
-  return notes;
+  return notes.concat(whyUntrusted({ cert, ca }, nameOf) ?? []);
+}
+
+/** Why agents with the same authorities would refuse the certificate, if they would. */
+export function whyUntrusted(
+  { cert, ca }: { readonly cert?: Pem | undefined; readonly ca?: Pem | undefined } = {},
+  nameOf: (key: KeyName) => string = (key) => key,
+): string | undefined {
+  if (cert === undefined || ca === undefined) return undefined;
+  const chain = certificatesIn(cert);
+  if (isTrusted(chain[0] as X509Certificate, chain, certificatesIn(ca))) return undefined;
+  return `${nameOf('tls.cert_file')} was not issued by a CA in ${nameOf('tls.ca_file')}: agents with that file will refuse new sessions`;
 }
 
 function certificatesIn(given: Pem): X509Certificate[] {

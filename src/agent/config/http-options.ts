@@ -2,13 +2,13 @@
 
 import { isLoopback } from '../../base/address/host.js';
 import { asDisgoverError, DisgoverError, detailOf, quote } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import { readTokenFile } from '../../io/files/token-file.js';
 import { defined } from '../defined.js';
 import { serverTls } from '../http/encryption.js';
 import { parseTokens, type Token } from '../http/guards/tokens.js';
 import type { HttpLimits, HttpOptions } from '../http/options.js';
+import { agentLimits } from '../limits.js';
 import type { Findings } from './findings.js';
 import { declaredOptions, type KeyName, type Settings, snakeCase } from './keys.js';
 
@@ -73,8 +73,8 @@ const pairs: readonly (readonly [keyof HttpLimits, keyof HttpLimits])[] = [
 ];
 
 function limitsOf(settings: Settings, findings: Findings): HttpLimits {
-  const names = Object.keys(limits.http) as (keyof HttpLimits)[];
-  const given = names.map((name) => [name, settings[keyOf(name)] ?? limits.http[name]]);
+  const names = Object.keys(agentLimits.http) as (keyof HttpLimits)[];
+  const given = names.map((name) => [name, settings[keyOf(name)] ?? agentLimits.http[name]]);
   const all = Object.fromEntries(given) as Record<keyof HttpLimits, number>;
   for (const [less, more] of pairs) {
     if (all[less] <= all[more]) continue;

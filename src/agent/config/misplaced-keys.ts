@@ -39,13 +39,20 @@ export function misplacedKeys(
     return {
       place: { name: '', file, line },
       detail: `${key} has no effect as a setting, because it is below [${table}]: ${advice}`,
-      isProtecting: protectingKeys.some((name) => name === key || name.endsWith(`.${key}`)),
+      isProtecting:
+        isSecret(key, table) || protectingKeys.some((name) => name === key || name.endsWith(`.${key}`)),
     };
   });
 }
 
+/** Every member and every reader would see the value. */
+function isSecret(key: string, table: string | undefined): boolean {
+  return key === 'secret' && table === 'tags';
+}
+
 /** Where a setting of this name belongs, if there is one. */
 function homeOf(key: string, table: string): string | undefined {
+  if (isSecret(key, table)) return 'to a file, and name that file in secret_file';
   if (USUAL_LABELS.includes(key) || (table === 'service.data' && OF_DATA.includes(key))) return undefined;
   if (table === 'service.check.headers' && checkKeys.includes(key)) return 'directly below [[service.check]]';
   if (table.startsWith('service.') && serviceKeys.includes(key)) return 'directly below [[service]]';

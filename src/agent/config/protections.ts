@@ -7,6 +7,8 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
+import { decodeText } from '../../io/files/decode-text.js';
+import { reasonOf } from '../../io/files/read-file.js';
 import type { Configuration } from './configure.js';
 import { type KeyName, variableOf } from './keys.js';
 import { PROTECTING, type ProtectingKey, protectingKeys } from './protecting-keys.js';
@@ -65,10 +67,20 @@ export function checkReload(first: Configuration, inEffect: Configuration, next:
 export async function checkStart(configuration: Configuration): Promise<void> {
   const { dataDir } = configuration.options;
   if (dataDir === undefined) return;
-  const saved = await readFile(join(dataDir, PROTECTIONS_FILE), 'utf8')
-    .then(JSON.parse)
-    .catch(() => ({}));
-  checkKept(Object(saved), configuration, `at its last start with ${quote(dataDir, 256)}`);
+  const saved = await readProtections(join(dataDir, PROTECTIONS_FILE));
+  checkKept(saved, configuration, `at its last start with ${quote(dataDir, 256)}`);
+}
+
+async function readProtections(path: string): Promise<Protections> {
+  try {
+    return Object(JSON.parse(decodeText(await readFile(path)).text));
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return {};
+    const why = cause instanceof SyntaxError ? 'is damaged' : `cannot be read (${reasonOf(cause)})`;
+    const advice = 'check that the secret, tokens and certificates are still set, and then delete that file';
+    const detail = `${quote(path, 256)} ${why}, so it is not known what has protected this agent: ${advice}`;
+    throw new DisgoverError('PROTECTION_DROPPED', detail, { cause });
+  }
 }
 
 /** Leaves the list for the next start. `dataDir` is that of the running agent. @throws the system's errors. */

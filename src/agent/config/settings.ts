@@ -248,7 +248,9 @@ class Reader implements ReadSettings {
       const name = variable.slice(PREFIX.length);
       if (!variable.startsWith(PREFIX) || known.includes(name)) continue;
       // Kubernetes and other programs also use this prefix, so only likely misspellings are refused.
-      const meant = OF_KUBERNETES.test(variable) ? undefined : (ofFlag(name) ?? nearest(name, known));
+      const meant = OF_KUBERNETES.test(variable)
+        ? undefined
+        : (protectionMeantBy(name) ?? nearest(name, known));
       if (meant === undefined || environment[variable] === undefined) continue;
       const detail = `unknown variable ${variable} (did you mean ${PREFIX}${meant}?): rename or unset it`;
       this.problems.push({ fault: new DisgoverError('BAD_ENV', detail), place: { name: variable } });
@@ -281,8 +283,9 @@ const otherVariables = [
   ...['CA', 'CERT', 'KEY'].map((name) => `DISGOVER_AGENT_${name}`),
 ];
 
-/** The variable of a protecting key whose flag has this name: `HTTP_TOKEN_FILE` for `TOKEN_FILE`. */
-function ofFlag(name: string): string | undefined {
+/** The variable of the protecting key that is meant: `HTTP_TOKEN_FILE` for `TOKEN_FILE`, after its flag, or for `TOKENS`. */
+function protectionMeantBy(name: string): string | undefined {
+  if (/^(?:HTTP_|API_)?TOKENS?(?:_FILE|_PATH)?$/.test(name)) return 'HTTP_TOKEN_FILE';
   const flag = `--${name.toLowerCase().replaceAll('_', '-')}`;
   const key = protectingKeys.find((one) => flagOf(one) === flag);
   return key && variableOf(key).slice(PREFIX.length);

@@ -3,12 +3,12 @@
 
 import { type Cidr, holds, masked } from '../../base/address/cidr.js';
 import { readIp } from '../../base/address/ip.js';
-import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { Runtime } from '../../index.js';
 import { TokenBuckets } from '../../net/session/token-buckets.js';
+import { agentLimits } from '../limits.js';
 
-const ALLOWANCE = { atOnce: limits.dns.queriesPerSecond, perSecond: limits.dns.queriesPerSecond };
+const ALLOWANCE = { atOnce: agentLimits.dns.queriesPerSecond, perSecond: agentLimits.dns.queriesPerSecond };
 /** Prefix length of the networks that share a limit, by the length of the address in bytes. */
 const NETWORK_BITS: Readonly<Record<number, number>> = { 4: 24, 16: 56 };
 const LOOPBACK = /^(?:(?:::ffff:)?127\.|::1$)/;
@@ -18,8 +18,8 @@ export class Clients {
   readonly #runtime: Runtime;
   readonly #buckets: TokenBuckets;
   /** The bucket of each recent address; `spared` if it has no limit. */
-  readonly #slots = new LatestMap<string, number | 'spared'>(limits.dns.names);
-  // Bounded by limits.dns.connections.
+  readonly #slots = new LatestMap<string, number | 'spared'>(agentLimits.dns.names);
+  // Bounded by agentLimits.dns.connections.
   readonly #connections = new Map<string, number>();
   #excess = 0;
 
@@ -43,7 +43,7 @@ export class Clients {
       if (sum === 0) this.#connections.delete(address);
       else this.#connections.set(address, sum);
     };
-    const isFull = (this.#connections.get(address) ?? 0) >= limits.dns.connectionsPerClient;
+    const isFull = (this.#connections.get(address) ?? 0) >= agentLimits.dns.connectionsPerClient;
     if (isFull && this.#slotOf(address) !== 'spared') return undefined;
     add(1);
     return () => add(-1);

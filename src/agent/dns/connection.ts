@@ -1,8 +1,8 @@
 // Answers the queries of one TCP connection, in their order. Each message has its length in front (RFC 7766).
 
 import type { Socket } from 'node:net';
-import { limits } from '../../base/limits.js';
 import type { Runtime, Timer } from '../../index.js';
+import { agentLimits } from '../limits.js';
 import type { Responder } from './responder.js';
 
 /** Does not reject. */
@@ -11,9 +11,9 @@ export async function serveConnection(socket: Socket, responder: Responder, runt
   // The time counts for a whole query and its answer, so that single bytes keep no connection open.
   const restartTimer = () => {
     timer?.cancel();
-    timer = runtime.setTimer(limits.dns.idleMs, () => socket.destroy());
+    timer = runtime.setTimer(agentLimits.dns.idleMs, () => socket.destroy());
   };
-  let left: number = limits.dns.queriesPerConnection;
+  let left: number = agentLimits.dns.queriesPerConnection;
   restartTimer();
   try {
     for await (const message of messagesOf(socket)) {

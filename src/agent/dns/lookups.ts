@@ -1,11 +1,11 @@
 // Looks up names that the cluster does not list. DNS has no tokens, so these lookups are rate-limited.
 
 import { DisgoverError } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { type Contact, type ContactId, idOf } from '../../index.js';
 import { type Allowance, TokenBuckets } from '../../net/session/token-buckets.js';
 import type { AgentDeps } from '../deps.js';
+import { agentLimits } from '../limits.js';
 
 /** For this time after a lookup, its result answers further queries. */
 const REUSE_MS = 1_000;
@@ -30,9 +30,9 @@ export class Lookups {
   readonly #allowance: Allowance;
   /** All lookups share one bucket. */
   readonly #ration: TokenBuckets;
-  readonly #recent = new LatestMap<string, Lookup>(limits.dns.names);
+  readonly #recent = new LatestMap<string, Lookup>(agentLimits.dns.names);
   /** Names found at their last lookup. They skip the rate limit, so unknown names cannot starve them. */
-  readonly #found = new LatestMap<string, Lookup>(limits.dns.names);
+  readonly #found = new LatestMap<string, Lookup>(agentLimits.dns.names);
 
   constructor(deps: Pick<AgentDeps, 'cluster' | 'registry' | 'runtime'>, perSecond: number) {
     this.#deps = deps;

@@ -2,9 +2,9 @@
 
 import { type Cidr, parseCidr } from '../../base/address/cidr.js';
 import { DisgoverError, shown } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import { badValue, checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
+import { agentLimits } from '../limits.js';
 
 export interface DnsAddress {
   readonly host: string;
@@ -44,7 +44,7 @@ const MAX_ZONE_LENGTH = 200;
 export function settingsOf(options: DnsOptions) {
   checkOptionNames('dns', options, NAMES);
   const { zones = ['disgover'], entityZones = [], resolvers = [], datacenter = 'dc1', txt = false } = options;
-  const { ttl = limits.dns.ttl, lookupsPerSecond = limits.dns.lookupsPerSecond } = options;
+  const { ttl = agentLimits.dns.ttl, lookupsPerSecond = agentLimits.dns.lookupsPerSecond } = options;
   const check = (isValid: boolean, name: keyof DnsOptions, expected: string) => {
     if (!isValid) refuse(`dns.${name}`, expected, options[name]);
   };
@@ -52,7 +52,7 @@ export function settingsOf(options: DnsOptions) {
   check(Array.isArray(entityZones), 'entityZones', 'a list of zones');
   check(Array.isArray(resolvers), 'resolvers', 'a list of networks');
   check(typeof txt === 'boolean', 'txt', 'true or false');
-  checkInteger('dns.ttl', ttl, 0, limits.dns.maxTtl);
+  checkInteger('dns.ttl', ttl, 0, agentLimits.dns.maxTtl);
   checkInteger('dns.lookupsPerSecond', lookupsPerSecond, 1);
   const settings = {
     zones: zones.map((zone) => parseZone(zone, 'dns.zones')),

@@ -1,7 +1,7 @@
 // Reads a DNS query (RFC 1035, RFC 6891). `dns-packet` would join the labels into one text, in which a dot
 // inside a label and bytes that are not UTF-8 are lost.
 
-import { limits } from '../../base/limits.js';
+import { agentLimits } from '../limits.js';
 
 export const rcodes = {
   NOERROR: 0,
@@ -103,7 +103,10 @@ function readRecords(query: Query): boolean {
     if (at + 10 > bytes.length) return false;
     if (bytes.readUInt16BE(at) === types.OPT) {
       if (!isRoot || query.udpBytes !== undefined) return false;
-      query.udpBytes = Math.min(Math.max(bytes.readUInt16BE(at + 2), MIN_UDP_BYTES), limits.dns.udpBytes);
+      query.udpBytes = Math.min(
+        Math.max(bytes.readUInt16BE(at + 2), MIN_UDP_BYTES),
+        agentLimits.dns.udpBytes,
+      );
       if (bytes[at + 5] !== 0) query.error = 'BADVERS';
     }
     at += 10 + bytes.readUInt16BE(at + 8);

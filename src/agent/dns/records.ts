@@ -2,8 +2,8 @@
 
 import packet, { type Answer } from 'dns-packet';
 import { canonicalIp, parseIp } from '../../base/address/ip.js';
-import { limits } from '../../base/limits.js';
 import { type Endpoint, shareOf } from '../../resolve/endpoint.js';
+import { agentLimits } from '../limits.js';
 import { HEADER_BYTES, types } from './query.js';
 
 /** Type, class, TTL and length of a record. */
@@ -152,7 +152,7 @@ export class ZoneRecords {
     const texts = new Set(this.#hasTxt ? endpoints.map(({ contact }) => JSON.stringify(contact.data)) : []);
     return [...texts].flatMap((text = '') => {
       const bytes = Buffer.from(text);
-      if (bytes.length === 0 || bytes.length > limits.dns.txtBytes) return [];
+      if (bytes.length === 0 || bytes.length > agentLimits.dns.txtBytes) return [];
       const strings = Array.from({ length: Math.ceil(bytes.length / MAX_STRING_BYTES) }, (_, i) =>
         bytes.subarray(i * MAX_STRING_BYTES, (i + 1) * MAX_STRING_BYTES),
       );

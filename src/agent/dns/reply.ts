@@ -1,7 +1,7 @@
 // Builds the answer to a query from encoded records. `dns-packet` does not compress names, so they are
 // written here, as pointers.
 
-import { limits } from '../../base/limits.js';
+import { agentLimits } from '../limits.js';
 import { HEADER_BYTES, type Query, type Rcode, rcodes, types } from './query.js';
 import { type DnsRecord, RECORD_HEAD_BYTES } from './records.js';
 
@@ -14,7 +14,7 @@ const MAX_POINTER = 0x3fff;
 /** The OPT record: the root, the type, the size that this server takes, and zeros. */
 const OPT = Buffer.alloc(1 + RECORD_HEAD_BYTES);
 OPT.writeUInt16BE(types.OPT, 1);
-OPT.writeUInt16BE(limits.dns.udpBytes, 3);
+OPT.writeUInt16BE(agentLimits.dns.udpBytes, 3);
 
 export interface Answer {
   readonly rcode: Rcode;
@@ -63,7 +63,7 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
   const isPartial = lacksAlias || ends.length < records.length;
   const isTruncated = answer.isTruncated || (isPartial && maxBytes < MAX_TCP_BYTES);
   if (isTruncated) {
-    ends.length = Math.min(ends.length, limits.dns.truncatedRecords);
+    ends.length = Math.min(ends.length, agentLimits.dns.truncatedRecords);
     at = ends.at(-1) ?? start;
   }
   // The zone is the end of the last name.

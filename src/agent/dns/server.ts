@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { checkHost, endpoint, isWildcard } from '../../base/address/host.js';
 import { DisgoverError, shown } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import { hostsOfNode } from '../../resolve/misplaced-address.js';
 import type { AgentDeps } from '../deps.js';
+import { agentLimits } from '../limits.js';
 import { maxOpenFiles } from '../metrics/process-metrics.js';
 import { Clients } from './clients.js';
 import { serveConnection } from './connection.js';
@@ -110,7 +110,7 @@ async function listen(at: DnsAddress, handlers: Handlers, tries = FREE_PORT_TRIE
     throw new DisgoverError('BAD_PORT', `dns.port: integer 0..65535, got ${shown(at.port)}`);
   const tcp = createServer({ allowHalfOpen: true, noDelay: true }, handlers.onConnection);
   // With few descriptors, most of those that HTTP leaves must remain for peers and checks.
-  tcp.maxConnections = Math.min(limits.dns.connections, Math.ceil((maxOpenFiles() ?? Infinity) / 8));
+  tcp.maxConnections = Math.min(agentLimits.dns.connections, Math.ceil((maxOpenFiles() ?? Infinity) / 8));
   let udp: UdpSocket | undefined;
   const close = () => {
     tcp.close();

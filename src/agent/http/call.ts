@@ -3,9 +3,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { DisgoverError } from '../../base/errors.js';
 import { type ContactId, contactIdOf } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { withTimeout } from '../../base/runtime/abort.js';
 import type { ContactInput, Runtime } from '../../index.js';
+import { agentLimits } from '../limits.js';
 import { bytesOf, readObject } from './body.js';
 import { callerOf } from './guards/guard.js';
 import type { Caller } from './guards/tokens.js';
@@ -106,7 +106,7 @@ export class Call<Query extends Parameters = Parameters> {
     ms: number,
     wait: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
-    const timeout = { timers, ms: Math.min(ms, limits.waitMs), signal: this.signal };
+    const timeout = { timers, ms: Math.min(ms, agentLimits.waitMs), signal: this.signal };
     return withTimeout(timeout, (scope) => wait(scope.toSignal()));
   }
 }

@@ -1,11 +1,11 @@
 // Options of the HTTP interface.
 
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
-import type { limits } from '../../base/limits.js';
+import type { agentLimits } from '../limits.js';
 import type { Token } from './guards/tokens.js';
 
 /** The end of each name tells the unit: `Bytes`, `Ms`; all others are counts. */
-export type HttpLimits = { readonly [Name in keyof typeof limits.http]: number };
+export type HttpLimits = { readonly [Name in keyof typeof agentLimits.http]: number };
 
 export interface HttpOptions {
   readonly host: string;

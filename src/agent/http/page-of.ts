@@ -3,11 +3,11 @@
 import type { Condition } from '../../base/contact-where.js';
 import { DisgoverError } from '../../base/errors.js';
 import { type ContactId, checkContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { type Health, isFailing } from '../../cluster/directory/row-state.js';
 import type { Contact } from '../../index.js';
 import type { AgentDeps } from '../deps.js';
+import { agentLimits } from '../limits.js';
 import {
   byId,
   failingContacts,
@@ -34,7 +34,7 @@ export interface Page {
 
 /** Only the last page may be short. Yields to the event loop. @throws DisgoverError `ERR_BAD_CURSOR`. */
 export async function pageOf({ cluster, runtime }: AgentDeps, query: PageQuery): Promise<Page> {
-  const { service, health, where = [], limit = limits.pageContactsDefault, cursor } = query;
+  const { service, health, where = [], limit = agentLimits.pageContactsDefault, cursor } = query;
   const after = cursor === undefined ? '' : idOfCursor(cursor);
   const isWanted = (contact: Contact) => meetsShown(contact, where);
   const contacts: Contact[] = [];

@@ -6,11 +6,11 @@ import type { AddressInfo, Socket } from 'node:net';
 import { endpoint, isLoopback } from '../../base/address/host.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import { defined } from '../defined.js';
 import type { AgentDeps } from '../deps.js';
+import { agentLimits } from '../limits.js';
 import { maxOpenFiles } from '../metrics/process-metrics.js';
 import { refused } from './answer.js';
 import { makeApp } from './app.js';
@@ -160,7 +160,7 @@ function closeServer(server: Server, connections: Connections, runtime: Runtime)
 }
 
 function limitsOf({ limits: given = {} }: Pick<HttpOptions, 'limits'>): HttpLimits {
-  return { ...limits.http, ...defined(given) };
+  return { ...agentLimits.http, ...defined(given) };
 }
 
 /** Writes an error answer directly to the socket and closes it. For events without a response object. */

@@ -5,9 +5,9 @@ import { METHODS } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
 import { isPort } from '../../base/address/host.js';
 import { DisgoverError, quote, shown, typeName } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import { unknownName } from '../../base/option-names.js';
 import type { Check, CheckStatus } from '../../client/put.js';
+import { agentLimits } from '../limits.js';
 
 export type { Check, CheckStatus };
 
@@ -141,7 +141,7 @@ export function checkCount(checks: number): void {
 
 /** Validates the length of a lease. @throws DisgoverError `ERR_BAD_TTL`. */
 export function checkTtl(ttl: unknown): void {
-  const [min, max] = limits.leaseSeconds;
+  const [min, max] = agentLimits.leaseSeconds;
   if (Number.isInteger(ttl) && (ttl as number) >= min && (ttl as number) <= max) return;
   throw new DisgoverError('BAD_TTL', `integer ${min}..${max} seconds, got ${shown(ttl)}`);
 }

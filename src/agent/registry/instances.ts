@@ -2,10 +2,10 @@
 // of an address wins under any arbiter, because every entry is an entity of its own.
 
 import { createHash } from 'node:crypto';
-import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Cluster } from '../../cluster/index.js';
+import { clusterLimits } from '../../cluster/limits.js';
 import { type Contact, type ContactId, contactIdOfBytes, type Disgover } from '../../index.js';
 import type { Registry } from './registry.js';
 
@@ -30,7 +30,7 @@ export class Instances {
   // Contact id → address. Bounded likewise.
   readonly #addresses = new Map<ContactId, string>();
   // Address → ids of entries that fail, or whose agent may return. A newer entry has to end these, too.
-  readonly #unlisted = new LatestMap<string, readonly ContactId[]>(limits.rows);
+  readonly #unlisted = new LatestMap<string, readonly ContactId[]>(clusterLimits.rows);
   /** The number of the last change of the cluster that was applied. */
   #read = 0;
 

@@ -2,9 +2,9 @@
 
 import type { Command } from 'commander';
 import type { Pair } from '../../agent/config/kinds.js';
+import { agentLimits } from '../../agent/limits.js';
 import { meets } from '../../base/contact-where.js';
 import { quote } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import type { HealthFilter } from '../../client/index.js';
 import type { Contact } from '../../index.js';
 import type { Context } from '../context.js';
@@ -43,7 +43,7 @@ function contactsWith(where: readonly Pair[], health: HealthFilter['health']): L
     items: (state) => state.entries(health).filter(isWanted),
     // Filtered again here: --where may name a field twice, and the object keeps only the last value.
     ask: async (agent, call) => {
-      const query = { ...call, health, limit: limits.pageContacts, where: Object.fromEntries(where) };
+      const query = { ...call, health, limit: agentLimits.pageContacts, where: Object.fromEntries(where) };
       return (await listed(agent.list(query))).filter(isWanted);
     },
     cells: (entry) => [

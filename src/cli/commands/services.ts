@@ -1,8 +1,8 @@
 // `disgover services`: lists the living instances of services.
 
 import type { Command } from 'commander';
+import { agentLimits } from '../../agent/limits.js';
 import { quote } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import type { HealthFilter } from '../../client/index.js';
 import type { Contact } from '../../index.js';
 import type { Context } from '../context.js';
@@ -40,7 +40,7 @@ function instancesOf(name: string | undefined, health: HealthFilter['health']): 
     head: ['service', ...(health ? ['health'] : []), 'address', 'data', 'id'],
     items: (state) => items(state.entries(health)),
     ask: async (agent, call) =>
-      items(await listed(agent.list({ ...call, health, limit: limits.pageContacts, service: name }))),
+      items(await listed(agent.list({ ...call, health, limit: agentLimits.pageContacts, service: name }))),
     cells: (entry) => [
       String(entry.service),
       ...healthCells(entry, health),

@@ -4,7 +4,7 @@ import { Findings } from '../../agent/config/findings.js';
 import { type GroupOptions, groupOptions } from '../../agent/config/group-options.js';
 import { flagOf, isTurnedOff } from '../../agent/config/keys.js';
 import { quorumError } from '../../agent/config/quorum.js';
-import { DisgoverError } from '../../base/errors.js';
+import { checkNotEmpty, DisgoverError } from '../../base/errors.js';
 import type { Output } from '../output/output.js';
 import { valuesOfKeys } from './flags.js';
 import { groupKeys } from './group-flags.js';
@@ -17,7 +17,11 @@ export async function optionsOfFlags(
 ): Promise<GroupOptions> {
   if (process.env.DISGOVER_QUORUM?.trim()) throw quorumError('DISGOVER_QUORUM');
   const values = valuesOfKeys(flags, names);
-  values.secret_file ??= process.env.DISGOVER_SECRET_FILE;
+  values.secret_file ??= checkNotEmpty(
+    'BAD_OPTION',
+    'DISGOVER_SECRET_FILE',
+    process.env.DISGOVER_SECRET_FILE,
+  );
   const turnedOff = new Set(names.filter((name) => isTurnedOff(name, values[name])));
   for (const name of turnedOff) delete values[name];
   const findings = new Findings(new Map(), flagOf, turnedOff);

@@ -174,8 +174,10 @@ function usageFailure({ code, exitCode, message }: CommanderError): Failure {
     return { ...failure(exitCodes.usage, 'MISSING_ARGUMENT', 'a command'), isInHelp: true };
   const fault = usageCodes[code] ?? 'BAD_OPTION';
   // Commander gives only prose: `error: unknown command 'fnd'\n(Did you mean find?)`.
-  const [, given] = /'(.*)'/s.exec(message) ?? [];
-  if (fault === 'UNKNOWN_FLAG' && /^--quorum(?:=|$)/.test(given ?? ''))
+  const [, word] = /'(.*)'/s.exec(message) ?? [];
+  // The value of an unknown flag may be a secret.
+  const given = fault === 'UNKNOWN_FLAG' ? word?.split('=')[0] : word;
+  if (fault === 'UNKNOWN_FLAG' && given === '--quorum')
     return { exitCode: exitCodes.usage, report: reportOf(quorumError('--quorum')) };
   const [, listed] = /\(Did you mean (?:one of )?(.*)\?\)$/.exec(message) ?? [];
   const similar = meantBy(fault, given) ?? listed;

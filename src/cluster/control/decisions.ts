@@ -8,9 +8,9 @@ import { Refusal } from '../../base/errors.js';
 import { base64Of } from '../../base/id/base64.js';
 import { type ContactId, checkContactId, idOf } from '../../base/id/contact-id.js';
 import { keyOfId } from '../../base/id/key.js';
-import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
+import { clusterLimits } from '../limits.js';
 
 export interface Lineage {
   /** 12 hexadecimal digits. */
@@ -232,7 +232,7 @@ function lineageIn({ cluster, epoch, former }: Readonly<Record<string, unknown>>
   return {
     cluster,
     epoch,
-    former: Array.isArray(former) ? former.filter(isCluster).slice(0, limits.formerClusters) : [],
+    former: Array.isArray(former) ? former.filter(isCluster).slice(0, clusterLimits.formerClusters) : [],
   };
 }
 

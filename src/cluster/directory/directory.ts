@@ -4,8 +4,8 @@
 import { sha256 } from '#platform';
 import { utf8 } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { clusterLimits } from '../limits.js';
 import { type Batch, type Row, split } from './batch.js';
 import { CONTROL, UNCONFIRMED } from './control-origin.js';
 import { type Change, type Listing, MergedContacts, type MergeRules } from './merged-contacts.js';
@@ -43,17 +43,17 @@ type OriginView = Readonly<
 
 export class Directory {
   readonly #deps: DirectoryDeps;
-  // Bounded by limits.members.
+  // Bounded by clusterLimits.members.
   readonly #origins = new Map<ContactId, OriginRows>();
   /** The sorted ids of the origins; `undefined` after a change of the set. */
   #inOrder: readonly ContactId[] | undefined;
   readonly #merged: MergedContacts;
   readonly #wholeTables = new WholeTables();
-  // Ended rows, the oldest first. Bounded by limits.endedRows. Each is kept for limits.endedMs.
+  // Ended rows, the oldest first. Bounded by clusterLimits.endedRows. Each is kept for clusterLimits.endedMs.
   readonly #ended = new Map<Row, { readonly origin: OriginRows; readonly at: number }>();
   // Origins from the store, until it is known which of them are members. Bounded like #origins.
   readonly #loaded = new Set<ContactId>();
-  // Agents that are no longer members, and since when. Bounded by limits.retiredOrigins.
+  // Agents that are no longer members, and since when. Bounded by clusterLimits.retiredOrigins.
   readonly #retired = new Map<ContactId, number>();
   readonly #digest = new Uint8Array(DIGEST_BYTES);
   #size = 0;
@@ -94,7 +94,7 @@ export class Directory {
 
   /** How many more rows the list takes. Rows of hidden origins do not count. */
   get room(): number {
-    return limits.rows - this.#size + this.#hiddenSize;
+    return clusterLimits.rows - this.#size + this.#hiddenSize;
   }
 
   /** False if the directory is full, so that origins hold back new rows. */
@@ -206,7 +206,7 @@ export class Directory {
     this.#retired.set(id, now);
     this.#inOrder = undefined;
     for (const [oldest, since] of this.#retired)
-      if (this.#retired.size > limits.retiredOrigins || now - since > limits.rowTombstoneMs)
+      if (this.#retired.size > clusterLimits.retiredOrigins || now - since > clusterLimits.rowTombstoneMs)
         this.forget(oldest);
   }
 
@@ -248,7 +248,7 @@ export class Directory {
    */
   #makeRoom({ origin: id, rows, part }: Batch): boolean {
     const replaced = part === undefined ? 0 : (this.#origins.get(id)?.size ?? 0);
-    const fits = () => this.#size - replaced + rows.length <= limits.rowsMost;
+    const fits = () => this.#size - replaced + rows.length <= clusterLimits.rowsMost;
     for (const hasStates of [false, true]) {
       for (const origin of this.#origins.values()) {
         if (fits()) return true;
@@ -310,9 +310,9 @@ export class Directory {
   }
 
   #forgetEnded(): void {
-    const until = this.#deps.now() - limits.endedMs;
+    const until = this.#deps.now() - clusterLimits.endedMs;
     for (const [row, { origin, at }] of this.#ended) {
-      if (at > until && this.#ended.size <= limits.endedRows) break;
+      if (at > until && this.#ended.size <= clusterLimits.endedRows) break;
       this.#ended.delete(row);
       origin.forget(row);
       origin.forgetUpTo(row.number);

@@ -16,7 +16,7 @@ export class OriginRows {
   /** As in `Batch`, for all rows. */
   hasStates = false;
   isEvicted = false;
-  // Bounded by limits.rows and limits.endedRows, of all origins together.
+  // Bounded by clusterLimits.rows and clusterLimits.endedRows, of all origins together.
   readonly #rows = new Map<ContactId, Row>();
   // The same rows by number, and some rows that were replaced.
   #log: Row[] = [];

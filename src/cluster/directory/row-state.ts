@@ -1,7 +1,7 @@
 // The state that an agent attaches to a registration, and a program to one whose check fails.
 // Changing it does not create a new contact version.
 
-import { limits } from '../../base/limits.js';
+import { clusterLimits } from '../limits.js';
 
 /**
  * The health of an entry (a registration at an agent) that does not simply pass. Lists leave out `critical`
@@ -38,7 +38,7 @@ export function isOfAgent(state: RowState | undefined): boolean {
 
 /** Truncates the reason to one line of the length that messages allow. */
 export function unhealthy(status: Health['status'], reason: string): Health {
-  return { status, reason: reason.slice(0, limits.reasonLength).replace(/[\p{Cc}\p{Cs}]/gu, ' ') };
+  return { status, reason: reason.slice(0, clusterLimits.reasonLength).replace(/[\p{Cc}\p{Cs}]/gu, ' ') };
 }
 
 export function isFailing(health: Health | undefined): boolean {

@@ -3,8 +3,8 @@
 import { sha256 } from '#platform';
 import { utf8 } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { clusterLimits } from '../limits.js';
 import { firstIndex } from './first-index.js';
 
 export interface Tombstone {
@@ -33,7 +33,7 @@ export class Tombstones {
   readonly hashes: Uint32Array = new Uint32Array(GROUPS);
   readonly #wallClock: () => number;
   readonly #onChange: (id: ContactId) => void;
-  // Both bounded by limits.rowTombstones. All members have the same order, so they drop the same entries.
+  // Both bounded by clusterLimits.rowTombstones. All members have the same order, so they drop the same entries.
   readonly #byId = new Map<ContactId, readonly Tombstone[]>();
   readonly #oldestFirst: Entry[] = [];
 
@@ -60,7 +60,7 @@ export class Tombstones {
   add(tombstone: Tombstone): void {
     if (!this.lacks(tombstone) || this.#isExpired(tombstone)) return;
     const entry = entryOf(tombstone);
-    if (this.#oldestFirst.length >= limits.rowTombstones && this.#indexOf(entry) === 0) return;
+    if (this.#oldestFirst.length >= clusterLimits.rowTombstones && this.#indexOf(entry) === 0) return;
     const known = this.#inPlaceOf(tombstone);
     if (known !== undefined) this.#remove(this.#indexOf(entryOf(known)));
     this.#oldestFirst.splice(this.#indexOf(entry), 0, entry);
@@ -73,7 +73,10 @@ export class Tombstones {
   /** Drops the tombstones that have expired or exceed the limit. */
   dropOldest(): void {
     const all = this.#oldestFirst;
-    while (all[0] !== undefined && (all.length > limits.rowTombstones || this.#isExpired(all[0].tombstone)))
+    while (
+      all[0] !== undefined &&
+      (all.length > clusterLimits.rowTombstones || this.#isExpired(all[0].tombstone))
+    )
       this.#onChange(this.#remove(0));
   }
 
@@ -92,7 +95,7 @@ export class Tombstones {
   }
 
   #isExpired({ at }: Tombstone): boolean {
-    return this.#wallClock() - 1_000 * at > limits.rowTombstoneMs;
+    return this.#wallClock() - 1_000 * at > clusterLimits.rowTombstoneMs;
   }
 
   #remove(index: number): ContactId {

@@ -3,7 +3,7 @@
 // its part has not arrived.
 
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
+import { clusterLimits } from '../limits.js';
 import type { Batch, Row } from './batch.js';
 
 interface Begun {
@@ -14,7 +14,7 @@ interface Begun {
 export class WholeTables {
   // One per origin. A new first part replaces an unfinished table.
   readonly #begun = new Map<ContactId, Begun>();
-  // Bounded by limits.rowsMost.
+  // Bounded by clusterLimits.rowsMost.
   #rows = 0;
 
   /** Returns the table with its last part. `collected`: more will come. `missing`: a part was lost. */
@@ -37,7 +37,7 @@ export class WholeTables {
   /** Drops the oldest unfinished tables. Their senders may have died. */
   #makeRoom(rows: number): void {
     for (const origin of this.#begun.keys()) {
-      if (this.#rows + rows <= limits.rowsMost) return;
+      if (this.#rows + rows <= clusterLimits.rowsMost) return;
       this.drop(origin);
     }
   }

@@ -1,11 +1,11 @@
 // Applies received gossip to the member list and the directory, and queues what was new for other members.
 
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { AdmissionFilter } from '../control/admission-filter.js';
 import type { Batch } from '../directory/batch.js';
 import { CONTROL } from '../directory/control-origin.js';
+import { clusterLimits } from '../limits.js';
 import { runOf } from '../list/runs.js';
 import type { MemberUpdate } from '../members/member-update.js';
 import { isLiving } from '../members/state.js';
@@ -26,7 +26,7 @@ export class Inbox {
    * Unknown origins whose rows were dropped, each with their sender. Rows can overtake the update about a new member,
    * which may only be offered. The sender counts them as delivered, so they are requested once the update is here.
    */
-  readonly #earlyRows = new LatestMap<ContactId, ContactId>(limits.memberNews);
+  readonly #earlyRows = new LatestMap<ContactId, ContactId>(clusterLimits.memberNews);
 
   constructor(deps: InboxDeps) {
     const { host, alarms, gate, members, antiEntropy } = deps;

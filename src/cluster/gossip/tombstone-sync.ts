@@ -6,6 +6,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Cursor, cursorOf } from '../directory/tombstones.js';
+import { clusterLimits } from '../limits.js';
 import type { RowRules } from '../list/row-rules.js';
 import { type Item, itemBytes, MessageBuilder, readItems } from '../wire/codec.js';
 
@@ -83,7 +84,7 @@ export class TombstoneSync {
   async #fetchPages(member: EncodedContact, theirs: number | undefined): Promise<void> {
     const { tombstones } = this.#rules;
     let before: Cursor | undefined;
-    for (let count = 0; count < limits.rowTombstones && theirs !== tombstones.digest; ) {
+    for (let count = 0; count < clusterLimits.rowTombstones && theirs !== tombstones.digest; ) {
       const question = itemBytes({ type: 'tombstoneGroups', hashes: tombstones.hashes, before });
       const answer = await this.#host.ask(member.contact, question, { timeoutMs: ANSWER_MS });
       const page = readItems(answer ?? new Uint8Array()).filter((item) => item.type === 'tombstone');

@@ -3,8 +3,8 @@
 
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
+import { clusterLimits } from '../limits.js';
 import type { MemberList } from '../members/member-list.js';
 import { fingerprintOf, type MemberUpdate } from '../members/member-update.js';
 import { NEIGHBOURS } from '../members/neighbours.js';
@@ -25,8 +25,10 @@ export interface UpdateOffersDeps {
 export class UpdateOffers {
   readonly #deps: UpdateOffersDeps;
   /** The latest updates that were heard or sent, by their fingerprints. */
-  readonly #recent = new LatestMap<number, { readonly id: ContactId; sends: number }>(2 * limits.memberNews);
-  // Bounded by limits.memberNews.
+  readonly #recent = new LatestMap<number, { readonly id: ContactId; sends: number }>(
+    2 * clusterLimits.memberNews,
+  );
+  // Bounded by clusterLimits.memberNews.
   readonly #asked = new Set<number>();
 
   constructor(deps: UpdateOffersDeps) {
@@ -52,7 +54,7 @@ export class UpdateOffers {
   take(peer: ContactId, offered: readonly number[]): void {
     const { host, list, hear } = this.#deps;
     const lacking = offered.filter((one) => !this.#recent.has(one) && !this.#asked.has(one));
-    if (lacking.length === 0 || this.#asked.size >= limits.memberNews) return;
+    if (lacking.length === 0 || this.#asked.size >= clusterLimits.memberNews) return;
     // A new member may be offered updates before it knows the sender.
     const contact = list.get(peer)?.contact.contact ?? host.peers().find(({ id }) => id === peer);
     if (contact === undefined) return;

@@ -3,7 +3,6 @@
 import type { Contact } from '../../base/contracts/contact.js';
 import type { NodeExtensionHost, Staleness } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { checkOptions } from '../../base/option-kinds.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -15,6 +14,7 @@ import { CONTROL } from '../directory/control-origin.js';
 import { Directory } from '../directory/directory.js';
 import type { Listing, Change as RowChange } from '../directory/merged-contacts.js';
 import type { DirectoryStore } from '../directory/store.js';
+import { clusterLimits } from '../limits.js';
 import { type Member, memberOf } from '../member.js';
 import type { Member as KnownMember, MemberList } from '../members/member-list.js';
 import { jsonOf } from '../wire/contact-json.js';
@@ -84,7 +84,7 @@ export class ClusterList {
     addressOf: (node) => this.#deps.known().get(node)?.contact.contact.transport,
   });
   readonly #deps: ClusterListDeps;
-  readonly #feed = new Feed<ClusterChange>(limits.feedChanges);
+  readonly #feed = new Feed<ClusterChange>(clusterLimits.feedChanges);
   #control: ControlView = { state: 'none' };
   #office: Office | undefined;
 
@@ -248,7 +248,8 @@ export class ClusterList {
     let read = 0;
     let last: ContactId | undefined;
     for (const encoded of this.#inOrder(after)) {
-      if (contacts.length === limit || read++ === limits.contactsReadForPage) return { contacts, next: last };
+      if (contacts.length === limit || read++ === clusterLimits.contactsReadForPage)
+        return { contacts, next: last };
       last = encoded.id;
       const { contact } = encoded;
       if (where(contact)) contacts.push(contact);

@@ -3,8 +3,8 @@
 
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { clusterLimits } from '../limits.js';
 import type { MemberUpdate } from '../members/member-update.js';
 
 export interface Grace {
@@ -44,7 +44,7 @@ export function replacedBy({ contact }: Pick<MemberUpdate, 'contact'>): Omit<Gra
 export class Graces {
   readonly #runtime: () => Runtime;
   readonly #onOver: (id: ContactId) => void;
-  // The last grace period of each member. Bounded by limits.members.
+  // The last grace period of each member. Bounded by clusterLimits.members.
   readonly #countdowns = new Map<ContactId, Countdown>();
 
   constructor(runtime: () => Runtime, onOver: (id: ContactId) => void) {
@@ -58,10 +58,10 @@ export class Graces {
    */
   take({ id, incarnation, ms: given }: Grace): void {
     const runtime = this.#runtime();
-    const ms = Math.min(given, limits.graceMs);
+    const ms = Math.min(given, clusterLimits.graceMs);
     const deadline = runtime.now() + ms;
     const known = this.#countdowns.get(id);
-    if (known === undefined && this.#countdowns.size >= limits.members) return;
+    if (known === undefined && this.#countdowns.size >= clusterLimits.members) return;
     if (known !== undefined && (incarnation - known.incarnation || known.deadline - deadline) <= 0) return;
     const same = known?.incarnation === incarnation ? known : undefined;
     const isRunning = ms > 0 && (same === undefined || same.timer !== undefined);

@@ -6,11 +6,11 @@
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { Timer } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { placeOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Directory } from '../directory/directory.js';
+import { clusterLimits } from '../limits.js';
 import type { Member, MemberList } from '../members/member-list.js';
 import { LONG_AGO } from '../members/member-update.js';
 import { hasEnded, isLiving } from '../members/state.js';
@@ -61,7 +61,7 @@ export class Runs {
   readonly #kept = new Map<ContactId, EncodedContact>();
   #catchUp: Timer | undefined;
   /** The addresses that members have had, each with its latest member. */
-  readonly #places = new LatestMap<string, ContactId>(limits.members);
+  readonly #places = new LatestMap<string, ContactId>(clusterLimits.members);
 
   constructor(deps: RunsDeps) {
     this.#deps = deps;

@@ -2,11 +2,11 @@
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { firstIndex } from '../directory/first-index.js';
 import type { Change } from '../directory/merged-contacts.js';
+import { clusterLimits } from '../limits.js';
 import { Feed } from './feed.js';
 
 /** The instances of one service, sorted by id. Each change makes a new object. */
@@ -39,7 +39,7 @@ export class ServiceList {
   // Only for services with readers. Bounded by the readers.
   readonly #feeds = new Map<string, { readonly feed: Feed<Instances>; readers: number }>();
   // Numbers of the last changes of services that have ended.
-  readonly #ended = new LatestMap<string, number>(limits.endedServices);
+  readonly #ended = new LatestMap<string, number>(clusterLimits.endedServices);
   /** The number for services in neither map. None of them has changed since. */
   #numberOfOthers = 0;
   #number = 0;
@@ -98,7 +98,10 @@ export class ServiceList {
 
   /** The changes of a service, or of all with `ANY_SERVICE`. Call `release` when the reader ends. */
   feed(name: string): { readonly feed: Feed<Instances>; readonly release: () => void } {
-    const entry = this.#feeds.get(name) ?? { feed: new Feed<Instances>(limits.serviceLists), readers: 0 };
+    const entry = this.#feeds.get(name) ?? {
+      feed: new Feed<Instances>(clusterLimits.serviceLists),
+      readers: 0,
+    };
     this.#feeds.set(name, entry);
     entry.readers++;
     if (this.#isEnded) entry.feed.end();

@@ -1,7 +1,7 @@
 // The gossip queue of updates. The least retransmitted go first, so that old news does not delay new.
 
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
+import { clusterLimits } from '../limits.js';
 import { type MemberUpdate, updateBytes } from './member-update.js';
 import { NEIGHBOURS } from './neighbours.js';
 
@@ -24,11 +24,11 @@ interface News extends Gossip {
 
 export class BroadcastQueue {
   readonly #living: () => number;
-  // Bounded by limits.memberNews. The news that was sent most often is dropped.
+  // Bounded by clusterLimits.memberNews. The news that was sent most often is dropped.
   readonly #news = new Map<ContactId, News>();
   /** The same news by send count. A partition creates too much news to sort it for each message. */
   readonly #bySends: Set<News>[] = [];
-  /** Newer updates for members that sent outdated ones. Both levels are bounded by limits.memberNews. */
+  /** Newer updates for members that sent outdated ones. Both levels are bounded by clusterLimits.memberNews. */
   readonly #corrections = new Map<ContactId, Map<ContactId, MemberUpdate>>();
 
   /** `living`: number of living members, this one included. */
@@ -50,7 +50,7 @@ export class BroadcastQueue {
     const news = { update, bytes: updateBytes(update), isOwn: from === undefined, sends: 0, knownBy };
     this.#news.set(id, news);
     this.#sent(0).add(news);
-    if (this.#news.size <= limits.memberNews) return;
+    if (this.#news.size <= clusterLimits.memberNews) return;
     const [oldest] = this.#bySends.findLast(({ size }) => size > 0) ?? [];
     this.#drop(oldest);
   }
@@ -77,7 +77,7 @@ export class BroadcastQueue {
     this.#corrections.set(member, corrections.set(update.contact.id, update));
     for (const bounded of [corrections, this.#corrections]) {
       const [oldest] = bounded.keys();
-      if (bounded.size > limits.memberNews && oldest !== undefined) bounded.delete(oldest);
+      if (bounded.size > clusterLimits.memberNews && oldest !== undefined) bounded.delete(oldest);
     }
   }
 

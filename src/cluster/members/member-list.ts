@@ -2,10 +2,10 @@
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { shuffled } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { clusterLimits } from '../limits.js';
 import { fingerprintOf, joined, LONG_AGO, type MemberUpdate } from './member-update.js';
 import { hashOf, mixed } from './neighbours.js';
 import { hasEnded, isLiving } from './state.js';
@@ -36,10 +36,10 @@ export interface KnownMembers {
 
 export class MemberList implements Iterable<Member> {
   readonly #runtime: Runtime;
-  // Bounded by limits.members. Further members are ignored.
+  // Bounded by clusterLimits.members. Further members are ignored.
   readonly #members = new Map<ContactId, Member>();
   /** Members that were forgotten on request. They are kept for a day, for peers that missed the request. */
-  readonly #forgotten = new LatestMap<ContactId, Member>(limits.members);
+  readonly #forgotten = new LatestMap<ContactId, Member>(clusterLimits.members);
   /** The results of `hashes` by bucket count. Each change updates them, so comparisons need no scan. */
   readonly #hashes = new LatestMap<number, Uint32Array>(KEPT_HASHES);
   #over = 0;
@@ -78,7 +78,7 @@ export class MemberList implements Iterable<Member> {
     const known = this.#members.get(id);
     const now = this.#runtime.now();
     if (known === undefined) {
-      if (this.#members.size >= limits.members || this.#isForgotten(update)) return undefined;
+      if (this.#members.size >= clusterLimits.members || this.#isForgotten(update)) return undefined;
       this.#forgotten.delete(id);
       return this.#set(id, { ...update, since: now });
     }
@@ -109,7 +109,9 @@ export class MemberList implements Iterable<Member> {
   }
 
   /** One hash per bucket of members. Equal hashes mean equal lists. */
-  hashes(groups: number = Math.min(limits.memberGroups, Math.floor(this.size / GROUP) + 1)): Uint32Array {
+  hashes(
+    groups: number = Math.min(clusterLimits.memberGroups, Math.floor(this.size / GROUP) + 1),
+  ): Uint32Array {
     let kept = this.#hashes.get(groups);
     if (kept === undefined) {
       kept = new Uint32Array(groups);

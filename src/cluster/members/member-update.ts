@@ -2,8 +2,8 @@
 // updates gives the same result in any order.
 
 import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { clusterLimits } from '../limits.js';
 import { hashOf, mixed } from './neighbours.js';
 import { hasEnded, type MemberState } from './state.js';
 
@@ -65,9 +65,9 @@ export function updateBytes({ contact, state, suspectedBy }: MemberUpdate): numb
 
 /** Joins two lists of suspecting members. More than `limits.suspecting` have no effect. */
 function together(known: readonly ContactId[], heard: readonly ContactId[]): readonly ContactId[] {
-  if (known.length >= limits.suspecting) return known;
+  if (known.length >= clusterLimits.suspecting) return known;
   const more = heard.filter((id) => !known.includes(id));
-  return more.length === 0 ? known : [...known, ...more].slice(0, limits.suspecting);
+  return more.length === 0 ? known : [...known, ...more].slice(0, clusterLimits.suspecting);
 }
 
 /** An arbitrary order that all members share. It decides between twins with the same incarnation. */

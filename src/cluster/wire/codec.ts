@@ -7,12 +7,12 @@
 import { Refusal } from '../../base/errors.js';
 import { joinBytes } from '../../base/id/bytes.js';
 import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { ByteReader } from '../../base/wire/byte-reader.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { copyOf } from '../../base/wire/slab.js';
 import type { Batch } from '../directory/batch.js';
 import { type Cursor, GROUPS, type Tombstone } from '../directory/tombstones.js';
+import { clusterLimits } from '../limits.js';
 import type { Grace } from '../list/graces.js';
 import { type MemberUpdate, stateNumbers, updateBytes } from '../members/member-update.js';
 import { hasEnded, type MemberState } from '../members/state.js';
@@ -300,7 +300,7 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
     case kinds.digest:
       return { type: 'digest', digest: reader.raw(DIGEST_BYTES, 'digest') };
     case kinds.groups: {
-      if (length === 0 || length > 4 * limits.memberGroups) throw new Refusal('BAD_FRAME', 'groups');
+      if (length === 0 || length > 4 * clusterLimits.memberGroups) throw new Refusal('BAD_FRAME', 'groups');
       return { type: 'groups', hashes: Uint32Array.from(readRest(reader, () => reader.u32('hash'))) };
     }
     case kinds.positions: {
@@ -349,7 +349,8 @@ function readUpdate(reader: ByteReader): MemberUpdate {
   const suspectedBy: ContactId[] = [];
   if (state === 'suspect') {
     const count = reader.u8('suspected by');
-    if (count === 0 || count > limits.suspecting) throw new Refusal('BAD_FRAME', `suspected by ${count}`);
+    if (count === 0 || count > clusterLimits.suspecting)
+      throw new Refusal('BAD_FRAME', `suspected by ${count}`);
     for (let i = 0; i < count; i++) suspectedBy.push(readId(reader));
   }
   return { contact, state, incarnation, suspectedBy, endedAt: hasEnded({ state }) ? reader.u32('ended') : 0 };

@@ -4,7 +4,6 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { asDisgoverError, DisgoverError, detailOf } from '../../base/errors.js';
 import { base64Of } from '../../base/id/base64.js';
 import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
 import { mark } from '../../base/mark.js';
 import { checkInteger } from '../../base/option-checks.js';
 import { checkOptions } from '../../base/option-kinds.js';
@@ -13,6 +12,7 @@ import { Semaphore } from '../../base/runtime/semaphore.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { clusterLimits } from '../../cluster/limits.js';
 import type { Commit, ControlBackend, Put } from '../backends/backend.js';
 import { controlLimits } from '../limits.js';
 import {
@@ -399,14 +399,14 @@ export class ControlLog {
         throw new DisgoverError('BAD_ENTRY', `a log has at most ${controlLimits.epochs} epochs`);
       const all = new Set([...request.former, ...state.former]);
       all.delete(state.cluster);
-      const former = [...all].slice(0, limits.formerClusters);
+      const former = [...all].slice(0, clusterLimits.formerClusters);
       return { type: 'epoch', reason, ...(former.length > 0 && { former }) };
     }, above);
   }
 
   #isFulfilled(request: EpochRequest): boolean {
     const { epoch, cluster, former } = this.decided;
-    const wanted = request.former.filter((id) => id !== cluster).slice(0, limits.formerClusters);
+    const wanted = request.former.filter((id) => id !== cluster).slice(0, clusterLimits.formerClusters);
     mark(
       'a new epoch lacks an earlier one of the requested former clusters',
       () =>

@@ -7,8 +7,8 @@ import { expect } from 'chai';
 import { configure } from '../../../src/agent/config/configure.js';
 import { ConfigurationError } from '../../../src/agent/config/problem.js';
 import type { Environment, Flags } from '../../../src/agent/config/settings.js';
+import { agentLimits } from '../../../src/agent/limits.js';
 import type { ErrorCode } from '../../../src/base/errors.js';
-import { limits } from '../../../src/base/limits.js';
 import { expectCode } from '../../support/expect-code.js';
 import { freePort } from '../../support/free-port.js';
 import { savedForms } from '../../support/saved-forms.js';
@@ -120,7 +120,7 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
   ],
   [
     'an address of another host',
-    'listen = "192.0.2.1:0"',
+    'listen = "192.0.2.1:0"\nsecret_file = "none"',
     '1 ADDRESS_NOT_AVAILABLE: listen: tcp://192.0.2.1:0: this host has no such address',
   ],
   [
@@ -140,7 +140,7 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
   ],
   [
     'loopback that others are to dial',
-    'listen = "0.0.0.0:0"\nadvertise = "127.0.0.1:1"',
+    'listen = "0.0.0.0:0"\nadvertise = "127.0.0.1:1"\nsecret_file = "none"',
     /^2 BAD_ADVERTISE: advertise: 127\.0\.0\.1 is a loopback address/,
   ],
   [
@@ -496,6 +496,7 @@ describe('configure', () => {
       name = "a"
       roles = "printer"
       group = "g"
+      secret_file = "none"
       data_dir = "data"
       intervals = { heartbeat = "2s", gossip = "10s", beacon = "5m" }
       limits.watchers = 512
@@ -518,7 +519,7 @@ describe('configure', () => {
         tokens: [{ token: 'token-of-the-page', scopes: ['read', 'register:web-*'] }],
         allowedHosts: ['a.example'],
         allowedOrigins: ['https://a.example'],
-        limits: { ...limits.http, watchers: 512, watchersPerToken: 512 },
+        limits: { ...agentLimits.http, watchers: 512, watchersPerToken: 512 },
       },
     });
     expect(options.node).to.include({ group: 'g' });

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { exampleOfConfiguration, tableOfKeys } from '../../../src/agent/config/example.js';
 import { keyNames, snakeCase } from '../../../src/agent/config/keys.js';
 import { readSettings } from '../../../src/agent/config/settings.js';
-import { limits } from '../../../src/base/limits.js';
+import { agentLimits } from '../../../src/agent/limits.js';
 
 const readInRoot = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
@@ -25,7 +25,7 @@ describe('the example configuration', () => {
   });
 
   it('has each limit of the HTTP interface', () => {
-    const names = Object.keys(limits.http).map((name) => `limits.${snakeCase(name)}`);
+    const names = Object.keys(agentLimits.http).map((name) => `limits.${snakeCase(name)}`);
     expect(keyNames.filter((name) => name.startsWith('limits.'))).to.deep.equal(names);
   });
 });

@@ -43,7 +43,11 @@ const prerequisites: Flags = {
 };
 
 async function optionsOfAgent(flags: Flags) {
-  const sources = { file: undefined, environment: {}, flags: { ...prerequisites, ...flags } };
+  const sources = {
+    file: undefined,
+    environment: { DISGOVER_SECRET: 'none' },
+    flags: { ...prerequisites, ...flags },
+  };
   return (await configure(sources, { isRunning: true })).options;
 }
 

@@ -95,10 +95,28 @@ describe("an agent's protection", () => {
     expect(start).to.contain('secret_file has no effect as a setting, because it is below [tags]');
   });
 
-  it('is not lost in a variable that is named after its flag', async () => {
-    const { start } = await change({}, { environment: { DISGOVER_TOKEN_FILE: 'tokens' } });
-    expect(start).to.contain('did you mean DISGOVER_HTTP_TOKEN_FILE?');
-  });
+  for (const name of [
+    'DISGOVER_TOKEN_FILE',
+    'DISGOVER_TOKENS',
+    'DISGOVER_TOKENS_FILE',
+    'DISGOVER_HTTP_TOKENS',
+  ])
+    it(`is not lost in the variable ${name}`, async () => {
+      const { start } = await change({}, { environment: { [name]: 'tokens' } });
+      expect(start).to.contain('did you mean DISGOVER_HTTP_TOKEN_FILE?');
+    });
+
+  for (const text of ['', '{"secret_fi'])
+    it(`is not forgotten if its list is damaged: ${JSON.stringify(text)}`, () =>
+      withDataFolder(async (data) => {
+        await mkdir(data);
+        await writeFile(join(data, 'protections.json'), text);
+        const flags = { 'http.listen': '127.0.0.1:0', data_dir: data };
+        const configuration = await configure({ file: undefined, environment: {}, flags });
+        expect(await outcomeOf(() => checkStart(configuration))).to.match(
+          /^PROTECTION_DROPPED: .* is damaged/,
+        );
+      }));
 
   it('by tokens needs a secret, or the word none, even on loopback', async () => {
     expect((await change({}, { toml: TOKENS })).start).to.match(/^INSECURE_BIND: .*tokens do not guard/);

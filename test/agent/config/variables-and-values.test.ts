@@ -9,10 +9,9 @@ describe('a setting below a free-form table', () => {
   const check = '[[service.check]]\nhttp = "http://127.0.0.1:1"\n';
 
   for (const [table, key, home] of [
-    ['[tags]', 'secret_file', 'above the first [table]'],
-    ['[tags]', 'token_file', 'below [http]'],
+    ['[tags]', 'allowed_hosts', 'below [http]'],
     [`${service('a')}[service.meta]`, 'port', 'directly below [[service]]'],
-    [`${service('a')}[service.data]`, 'http.token_file', 'above the first [table]'],
+    [`${service('a')}[service.data]`, 'http.listen', 'above the first [table]'],
     [`${service('a')}[service.locality]`, 'group', 'above the first [table]'],
     [`${service('a')}${check}[service.check.headers]`, 'interval', 'directly below [[service.check]]'],
   ] as const)
@@ -22,6 +21,15 @@ describe('a setting below a free-form table', () => {
       expect(notes[0])
         .to.include(`a.toml:${table.split('\n').length + 1}: ${key} has no effect`)
         .and.include(home);
+    });
+
+  for (const [key, home] of [
+    ['secret_file', 'above the first [table]'],
+    ['token_file', 'below [http]'],
+    ['secret', 'to a file'],
+  ])
+    it(`is an error if the agent would be open without it: ${key}`, async () => {
+      expect(`${await problemsOf({ 'a.toml': `[tags]\n${key} = "x"\n` })}`).to.include(`move it ${home}`);
     });
 
   it('is a label if it is quoted, inline, written with its table, or no setting', async () => {

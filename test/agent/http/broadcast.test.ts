@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Broadcast, type Watcher } from '../../../src/agent/http/watch/broadcast.js';
 import { ChangeFilter, type ChangeQuery } from '../../../src/agent/http/watch/change-filter.js';
-import { limits } from '../../../src/base/limits.js';
+import { agentLimits } from '../../../src/agent/limits.js';
 import type { Cluster, ClusterChange } from '../../../src/cluster/index.js';
 import { Feed } from '../../../src/cluster/list/feed.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
@@ -96,7 +96,7 @@ describe('Broadcast', () => {
     broadcast.add(watcher, undefined);
     register('printing');
     expect(watcher.ids).to.deep.equal([]);
-    await runtime.advance(limits.heartbeatMs / 2);
+    await runtime.advance(agentLimits.heartbeatMs / 2);
     expect(watcher.ids).to.deep.equal([0, 1]);
   });
 
@@ -106,7 +106,7 @@ describe('Broadcast', () => {
     broadcast.add(watcher, 0);
     broadcast.end();
     register('printing');
-    await runtime.advance(limits.heartbeatMs);
+    await runtime.advance(agentLimits.heartbeatMs);
     expect(watcher).to.include({ isEnded: true, text: '' });
   });
 
@@ -147,16 +147,16 @@ describe('Broadcast', () => {
     const [watcher] = watchers as [Reader];
     broadcast.add(watcher, 0);
     register('printing');
-    await runtime.advance(limits.heartbeatMs);
+    await runtime.advance(agentLimits.heartbeatMs);
     expect(watcher.text).to.match(/^: .*\nid: 1\n\n$/);
   });
 
   it("sends heartbeats while a watcher's filter drops all changes", async () => {
     const { runtime, broadcast, watchers, register } = watched({ service: 'scanning' });
     const [watcher] = watchers as [Reader];
-    runtime.setTimer(limits.heartbeatMs, () => register('printing'));
+    runtime.setTimer(agentLimits.heartbeatMs, () => register('printing'));
     broadcast.add(watcher, 0);
-    await runtime.advance(limits.heartbeatMs);
+    await runtime.advance(agentLimits.heartbeatMs);
     expect(watcher.text).to.match(/^: .*\nid: 0\n\n$/);
   });
 
@@ -166,7 +166,7 @@ describe('Broadcast', () => {
     watcher.isSlow = true;
     broadcast.add(watcher, 0);
     register('printing');
-    await runtime.advance(10 * limits.heartbeatMs);
+    await runtime.advance(10 * agentLimits.heartbeatMs);
     expect(watcher.isEnded).to.equal(true);
   });
 
@@ -175,7 +175,7 @@ describe('Broadcast', () => {
     const [watcher] = watchers as [Reader];
     watcher.isSlow = true;
     broadcast.add(watcher, undefined);
-    for (; watcher.taken < 10; watcher.taken++) await runtime.advance(limits.heartbeatMs);
+    for (; watcher.taken < 10; watcher.taken++) await runtime.advance(agentLimits.heartbeatMs);
     expect(watcher.isEnded).to.equal(false);
   });
 
@@ -184,7 +184,7 @@ describe('Broadcast', () => {
     const [watcher] = watchers as [Reader];
     broadcast.add(watcher, 0);
     broadcast.remove(watcher);
-    await runtime.advance(10 * limits.heartbeatMs);
+    await runtime.advance(10 * agentLimits.heartbeatMs);
     expect(watcher.text).to.equal('');
   });
 });

@@ -7,7 +7,7 @@ import { Caller } from '../../../src/agent/http/guards/tokens.js';
 import type { HttpLimits } from '../../../src/agent/http/options.js';
 import { Permits } from '../../../src/agent/http/watch/permits.js';
 import type { Agent } from '../../../src/agent/index.js';
-import { limits } from '../../../src/base/limits.js';
+import { agentLimits } from '../../../src/agent/limits.js';
 import { Events } from './events.js';
 import { ask, send, start, untilWatchers } from './running-agent.js';
 
@@ -22,24 +22,24 @@ function open(connections: Connections, remoteAddress: string) {
 
 describe('the default limits', () => {
   it('let five tools on one host watch 1,000 services with one token, beside 10,000 instances', () => {
-    const permits = new Permits(() => limits.http);
+    const permits = new Permits(() => agentLimits.http);
     const caller = new Caller('tools', ['read']);
     for (let i = 0; i < 5_000; i++) permits.acquire(caller);
     expect(permits.taken).to.equal(5_000);
-    const connections = new Connections(() => limits.http, 65_536);
+    const connections = new Connections(() => agentLimits.http, 65_536);
     const outcomes = Array.from({ length: 15_000 }, () => open(connections, '10.0.0.7').outcome);
     expect([...new Set(outcomes)]).to.deep.equal([true]);
   });
 
   it("outlast the longest blocking read of Consul, and the 90 s for which Go's clients keep a connection", () => {
-    expect(limits.waitMs).to.be.at.least(600_000);
-    expect(limits.http.keepAliveMs).to.be.above(90_000);
+    expect(agentLimits.waitMs).to.be.at.least(600_000);
+    expect(agentLimits.http.keepAliveMs).to.be.above(90_000);
   });
 });
 
 describe('Connections', () => {
   const limited = (given: Partial<HttpLimits>, maxFiles?: number) =>
-    new Connections(() => ({ ...limits.http, ...given }), maxFiles);
+    new Connections(() => ({ ...agentLimits.http, ...given }), maxFiles);
 
   it('limits each host except loopback, and counts only admitted connections that are open', () => {
     const connections = limited({ connectionsPerClient: 1 });
@@ -60,7 +60,7 @@ describe('Connections', () => {
 
   it('leaves an open file for each session that the node may have', () => {
     const admittedWith = (maxSessions: number) => {
-      const connections = new Connections(() => limits.http, 8_192, maxSessions);
+      const connections = new Connections(() => agentLimits.http, 8_192, maxSessions);
       return (
         Array.from({ length: 8_192 }, () => open(connections, '127.0.0.1').outcome).lastIndexOf(true) + 1
       );

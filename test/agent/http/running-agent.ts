@@ -3,6 +3,7 @@
 import { connect } from 'node:net';
 import { type Agent, type AgentOptions, startAgent } from '../../../src/agent/index.js';
 import { tcp } from '../../../transports/tcp/index.js';
+import { SECRET } from '../../support/agents.js';
 import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
 import { until } from '../../support/until.js';
 
@@ -20,9 +21,15 @@ type Given = Partial<Omit<AgentOptions, 'node' | 'http'>> & {
 
 export function start(options: Given = {}): Promise<Agent> {
   const { node, http, ...others } = options;
+  const gate = http?.tokens?.length ? { secret: SECRET } : {};
   return startAgent({
     ...others,
-    node: { transport: tcp({ host: '127.0.0.1', port: 0 }), runtime: new StallFreeRuntime(), ...node },
+    node: {
+      transport: tcp({ host: '127.0.0.1', port: 0 }),
+      runtime: new StallFreeRuntime(),
+      ...gate,
+      ...node,
+    },
     http: { host: '127.0.0.1', port: 0, ...http },
   });
 }

@@ -4,7 +4,7 @@ import { makeApp } from '../../../src/agent/http/app.js';
 import { Guard, type GuardOptions } from '../../../src/agent/http/guards/guard.js';
 import type { Agent } from '../../../src/agent/index.js';
 import { parseTokens } from '../../../src/agent/index.js';
-import { limits } from '../../../src/base/limits.js';
+import { agentLimits } from '../../../src/agent/limits.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { responseOf } from './response-of.js';
 import { ask, start } from './running-agent.js';
@@ -19,7 +19,7 @@ function incoming(request: string, headers: Readonly<Record<string, string>> = {
 const guard = (options: Partial<GuardOptions> = {}) =>
   new Guard({
     host: '127.0.0.1',
-    limits: limits.http,
+    limits: agentLimits.http,
     runtime: { now: () => 0, randomBytes: (count) => new Uint8Array(count) },
     state: () => 'ready',
     ...options,
@@ -27,7 +27,7 @@ const guard = (options: Partial<GuardOptions> = {}) =>
 
 describe('Guard', () => {
   it('allows a burst of writes, and refuses the next with a retry delay', () => {
-    const one = guard({ limits: { ...limits.http, writesPerSecond: 100 } });
+    const one = guard({ limits: { ...agentLimits.http, writesPerSecond: 100 } });
     const refusals = Array.from({ length: 101 }, () => one.refusalOf(incoming('PUT /v1/contacts/YWJj')));
     expect(refusals.filter((refusal) => refusal !== undefined)).to.have.length(1);
     expect(refusals.at(-1)?.code).to.equal('RATE_LIMITED');

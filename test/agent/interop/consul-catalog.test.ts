@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { limits } from '../../../src/base/limits.js';
+import { clusterLimits } from '../../../src/cluster/limits.js';
 import { put, story } from '../../support/simulated-agents.js';
 import { indexOf, read, register, statuses, TTL, write } from './consul-calls.js';
 
@@ -94,7 +94,7 @@ describe("Consul's catalog", () => {
       await write(a, 'service/deregister/ended');
       await register(a, { Name: 'new' });
       const feed = a.cluster.changes as unknown as { last: number; continueAfter(number: number): void };
-      feed.continueAfter(feed.last + limits.feedChanges);
+      feed.continueAfter(feed.last + clusterLimits.feedChanges);
       expect(await read(a, 'catalog/services')).to.have.all.keys('kept', 'new');
       expect(await indexOf(a, 'health/service/kept')).to.equal(index);
     }),

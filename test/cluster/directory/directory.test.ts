@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import type { ContactId } from '../../../src/base/id/contact-id.js';
-import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Batch, Row } from '../../../src/cluster/directory/batch.js';
 import { Directory, type DirectoryDeps } from '../../../src/cluster/directory/directory.js';
 import type { Change } from '../../../src/cluster/directory/merged-contacts.js';
+import { clusterLimits } from '../../../src/cluster/limits.js';
 import { encodedOf } from '../../support/contacts.js';
 import { StoreInMemory } from '../../support/directory-members.js';
 import { idOf } from '../../support/ids.js';
@@ -81,7 +81,7 @@ describe('Directory', () => {
   it('drops an unfinished table when other origins need the room @slow', () => {
     const directory = directoryOf();
     const id = idOf('x');
-    const half = Array.from({ length: limits.rowsMost / 2 }, (_, i) => ({ number: i + 1, id }));
+    const half = Array.from({ length: clusterLimits.rowsMost / 2 }, (_, i) => ({ number: i + 1, id }));
     const begin = (origin: ContactId) => directory.apply({ ...table(half, origin), part: 'more' });
     const finish = (origin: ContactId) =>
       directory.apply({ ...changes(half.length, [rowOf(half.length + 1, 'y', 1)], origin), part: 'last' });
@@ -96,7 +96,7 @@ describe('Directory', () => {
     directory.apply(table([rowOf(1, 'x', 1), rowOf(2, 'y', 2)]));
     directory.apply(changes(2, [rowOf(3, 'x')]));
     expect([...directory.batches(host, 2, 4_000)][0]).to.deep.equal(changes(2, [rowOf(3, 'x')]));
-    now = limits.endedMs;
+    now = clusterLimits.endedMs;
     directory.apply(changes(3, [rowOf(4, 'z', 3)]));
     expect([...directory.batches(host, 2, 4_000)][0]?.part).to.equal('last');
     expect([...directory.batches(host, 3, 4_000)][0]?.rows.map(({ number }) => number)).to.deep.equal([4]);
@@ -185,9 +185,11 @@ describe('Directory', () => {
     const contact = encodedOf('x');
     const rows = (count: number): Row[] =>
       Array.from({ length: count }, (_, i) => ({ number: i + 1, id: `${i}` as ContactId, contact }));
-    directory.apply(table(rows(limits.rows)));
-    expect([directory.isComplete, directory.size]).to.deep.equal([false, limits.rows]);
-    expect(directory.apply(table(rows(limits.rowsMost - limits.rows + 1), other))).to.equal('full');
+    directory.apply(table(rows(clusterLimits.rows)));
+    expect([directory.isComplete, directory.size]).to.deep.equal([false, clusterLimits.rows]);
+    expect(directory.apply(table(rows(clusterLimits.rowsMost - clusterLimits.rows + 1), other))).to.equal(
+      'full',
+    );
     directory.forget(host);
     expect(directory.isComplete).to.equal(true);
   });
@@ -209,8 +211,8 @@ describe('the rows of ended runs', () => {
     const hidden = new Set([agent, program]);
     const directory = directoryOf({ isHidden: (origin) => hidden.has(origin) });
     directory.apply(many(agent, 10, true));
-    directory.apply(many(program, limits.rowsMost - 10));
-    expect(directory.room).to.equal(limits.rows);
+    directory.apply(many(program, clusterLimits.rowsMost - 10));
+    expect(directory.room).to.equal(clusterLimits.rows);
     expect(directory.apply(table([rowOf(1, 'x', 1)]))).to.equal('applied');
     expect([directory.origin(agent)?.size, directory.origin(program)?.size]).to.deep.equal([10, 0]);
 

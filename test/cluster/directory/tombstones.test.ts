@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import {
   type Cursor,
@@ -9,6 +8,7 @@ import {
   type Tombstone,
   Tombstones,
 } from '../../../src/cluster/directory/tombstones.js';
+import { clusterLimits } from '../../../src/cluster/limits.js';
 import type { Item } from '../../../src/cluster/wire/codec.js';
 import { type ContactId, idOf } from '../../../src/index.js';
 import { readVectors } from '../../support/vectors.js';
@@ -110,11 +110,11 @@ describe('tombstones of rows', () => {
   });
 
   it('beyond the limit are evicted oldest first, alike at each member, and are not accepted again @slow', () => {
-    const all = many(limits.rowTombstones + 15);
+    const all = many(clusterLimits.rowTombstones + 15);
     const oldest = all.slice(0, 30);
     const { set, changed } = setOf(all);
     const other = setOf([...all.slice(oldest.length), ...oldest.reverse()]).set;
-    expect(allOf(set)).to.have.length(limits.rowTombstones);
+    expect(allOf(set)).to.have.length(clusterLimits.rowTombstones);
     expect(other.digest).to.equal(set.digest);
     const dropped = all.filter(({ id }) => set.of(id).length === 0);
     expect(all.slice(0, 20)).to.include.members(dropped);

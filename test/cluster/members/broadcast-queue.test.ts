@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { limits } from '../../../src/base/limits.js';
+import { clusterLimits } from '../../../src/cluster/limits.js';
 import { BroadcastQueue } from '../../../src/cluster/members/broadcast-queue.js';
 import { updateBytes } from '../../../src/cluster/members/member-update.js';
 import { idOf } from '../../support/ids.js';
@@ -85,9 +85,9 @@ describe('BroadcastQueue', () => {
     const first = updateOn('first', 'dead', 1);
     spread.add(first);
     spread.take(peer(0), PLENTY);
-    for (let i = 0; i < limits.memberNews; i++) spread.add(updateOn(`member-${i}`, 'dead', 1));
+    for (let i = 0; i < clusterLimits.memberNews; i++) spread.add(updateOn(`member-${i}`, 'dead', 1));
     const kept = spread.take(peer(1), 1_000_000);
-    expect(kept).to.have.length(limits.memberNews);
+    expect(kept).to.have.length(clusterLimits.memberNews);
     expect(kept).not.to.include(first);
   });
 });

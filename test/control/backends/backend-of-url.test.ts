@@ -53,10 +53,10 @@ describe('backendOfUrl', () => {
       expect(resolvePaths(url, '/etc')).to.equal(url);
   });
 
-  it('shows a URL without its password', () => {
-    expect(withoutPassword('etcds://u:secret@a:1/p?key=/a@b')).to.equal('etcds://u:***@a:1/p?key=/a@b');
-    for (const url of ['etcd://u@a:1?password-file=/a@b', 'sqlite:/a@b'])
-      expect(withoutPassword(url)).to.equal(url);
+  it('shows a URL without its user, password and query', () => {
+    expect(withoutPassword('etcds://u:secret@a:1/p?key=/k')).to.equal('etcds://…@a:1/p?…');
+    expect(withoutPassword('etcd://u:sec?ret@a:1')).to.equal('etcd://…@?…');
+    for (const url of ['etcd://a:1/p', 'sqlite:/a@b']) expect(withoutPassword(url)).to.equal(url);
   });
 
   it('has no password in the error about a wrong URL', () => {

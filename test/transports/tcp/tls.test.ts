@@ -133,7 +133,13 @@ describe('tcp with tls', () => {
     it('takes bytes as well as text, an encrypted key, and a chain in one PEM', async () => {
       const cert = Buffer.from(`${pem('server.crt')}${pem('ca.crt')}`);
       const key = Buffer.from(pem('server-encrypted.key'));
-      const { info, ended } = await listen({ cert: [cert], key: [key], passphrase: 'secret', ca: [ca] });
+      const { info, ended } = await listen({
+        cert: [cert],
+        key: [key],
+        passphrase: 'secret',
+        ca: [ca],
+        requestCert: false,
+      });
       (await dial(info, trusting)).close();
       expect(await ended()).to.deep.equal([{ code: 'LINK_LOST', detail: 'closed by the other end' }]);
     });

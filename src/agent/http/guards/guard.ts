@@ -16,6 +16,8 @@ const PUBLIC = /^\/(?:assets\/[^?]*|explorer|favicon\.[a-z]+|v1\/live)?(?:\?|$)/
 /** Paths that accept tokens with `register:` scopes. Their routes check the entity itself. */
 const REGISTERS =
   /^\/(?:v1\/contacts|v1\/names|v1\/agent|registry\/register_instance|register\/register_instance)(?:[/?]|$)/;
+/** Paths whose routes go on to ask for the scope `admin`. */
+const ADMINISTERS = /^\/v1\/(?:reload|members\/forget|control\/)/;
 /** A read that prepares a write. It needs the scopes of the write, which its route checks. */
 const FIRST_HANDLE = /^\/v1\/(?:contacts|names)\/[^/?#]+\/handle$/;
 const TOKEN_IN_URL = /[?&](?:access_token|api_?key|auth|authorization|bearer|token)=/i;
@@ -110,7 +112,7 @@ export class Guard {
         ? undefined
         : new Refusal('FORBIDDEN', 'needs read');
     if (!(REGISTERS.test(url) ? caller.mayRegister : caller.may('write')))
-      return new Refusal('FORBIDDEN', 'needs write');
+      return new Refusal('FORBIDDEN', ADMINISTERS.test(url) ? 'needs admin' : 'needs write');
     return this.#refusalOfRate(caller);
   }
 

@@ -2,9 +2,9 @@
 
 import { DisgoverError } from '../../../base/errors.js';
 import { bytesOfContactId } from '../../../base/id/contact-id.js';
-import { limits } from '../../../base/limits.js';
 import { checkWeight } from '../../../base/weight.js';
 import type { Contact } from '../../../index.js';
+import { agentLimits } from '../../limits.js';
 import { fields, PROBED_KINDS } from '../../registry/check.js';
 import { etagOf } from '../../registry/contact-versions.js';
 import { instanceOf } from '../../registry/instances.js';
@@ -23,7 +23,7 @@ import { contact, count, listOf, object, openObject, text as textSchema } from '
 import { shownContact } from '../shown.js';
 
 const SET_REMAINS = 'X-Disgover-Set-Remains';
-const [minTtl, maxTtl] = limits.leaseSeconds;
+const [minTtl, maxTtl] = agentLimits.leaseSeconds;
 const check = object(
   Object.fromEntries([
     ...PROBED_KINDS.map((kind) => [`${kind}?`, textSchema]),
@@ -192,7 +192,7 @@ export const contactRoutes: readonly Route[] = [
       service: text('Only instances of this service.'),
       where,
       health,
-      limit: integer('Contacts on a page.', 1, limits.pageContacts, limits.pageContactsDefault),
+      limit: integer('Contacts on a page.', 1, agentLimits.pageContacts, agentLimits.pageContactsDefault),
       cursor: text('`next` of the previous page.'),
     },
     answers: ok(

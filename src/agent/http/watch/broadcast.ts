@@ -3,8 +3,8 @@
 
 import type { Runtime, Timer } from '../../../base/contracts/runtime.js';
 import { DisgoverError } from '../../../base/errors.js';
-import { limits } from '../../../base/limits.js';
 import type { Cluster, ClusterChange } from '../../../cluster/index.js';
+import { agentLimits } from '../../limits.js';
 import { shownChange } from '../shown.js';
 import type { ChangeFilter, ChangeType } from './change-filter.js';
 
@@ -192,7 +192,7 @@ export class Broadcast {
    * resume.
    */
   #awaitHeartbeat(): void {
-    this.#heartbeat = this.#runtime.setTimer(limits.heartbeatMs, () => {
+    this.#heartbeat = this.#runtime.setTimer(agentLimits.heartbeatMs, () => {
       this.#list = undefined;
       for (const [watcher, progress] of this.#watchers) {
         const { slow, sent } = progress;

@@ -1,10 +1,10 @@
 // Long polling: answers with the changes since a number, as soon as there are some.
 
 import { DisgoverError } from '../../../base/errors.js';
-import { limits } from '../../../base/limits.js';
 import { onAbort } from '../../../base/runtime/abort.js';
 import { firstEvent } from '../../../base/runtime/first-event.js';
 import type { AgentDeps } from '../../deps.js';
+import { agentLimits } from '../../limits.js';
 import { textOfJson } from '../answer.js';
 import { shownChange } from '../shown.js';
 import type { ChangeFilter } from './change-filter.js';
@@ -27,8 +27,8 @@ export async function poll(
       if (filter.hasAll) return filter.all(cluster, runtime, ['{"changes":[', `],"next":${changes.last}}\n`]);
       throw new DisgoverError('REVISION_GONE', `changes after ${next} are not kept any more: list again`);
     }
-    const wanted = news.flatMap((change) => filter.seen(change) ?? []).slice(0, limits.pageContacts);
-    const last = wanted.length === limits.pageContacts ? wanted.at(-1)?.number : undefined;
+    const wanted = news.flatMap((change) => filter.seen(change) ?? []).slice(0, agentLimits.pageContacts);
+    const last = wanted.length === agentLimits.pageContacts ? wanted.at(-1)?.number : undefined;
     next = last ?? changes.last;
     if (wanted.length > 0 || signal.aborted || changes.isEnded)
       return textOfJson({ changes: wanted.map(shownChange), next });

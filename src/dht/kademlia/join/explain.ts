@@ -1,5 +1,6 @@
 // Builds the report of `bootstrap.explain()`: the state of each source and seed, with hints for the operator.
 
+import { isPage } from '#platform';
 import { type DisgoverError, detailOf, type FaultCode, hasRemedy } from '../../../base/errors.js';
 import { addressesOf } from '../../../base/wire/addresses.js';
 import type { BootstrapFault, BootstrapReport, SeedReport, SourceReport } from '../../join-report.js';
@@ -36,15 +37,10 @@ const hintsByFault: Partial<Record<FaultCode, string>> = {
   BAD_SECRET: 'the secrets differ, or only one node has a secret: see the option `secret`',
   KEY_REQUIRED: 'the seed requires a node with a key: leave out the option `id`, or give `identity`',
   VERSION_MISMATCH: 'the seed uses another version of the protocol: upgrade the older node',
-  NOT_ADMITTED:
-    'the seed admits only members of its cluster, or its hook `admit` refuses: join the cluster, or ask an agent. To allow only reading, give its controllers the option `readers`',
   GUEST: "the control plane of the seed's cluster has not admitted this node yet",
   CLUSTER_MISMATCH: 'the seed has another control plane: leave it out, or give all controllers one store',
-  TLS_REQUIRED: 'the seed requires encrypted links: see the option `tls`',
   TLS_FAILED: 'the seed has no TLS, or its certificate is not trusted: see the option `tls`',
   DIAL_DENIED: 'the option `dial` forbids this address',
-  TOO_MANY_SESSIONS: 'the seed has too many sessions: this node will retry',
-  RATE_LIMITED: 'the seed got too many requests: this node will retry',
 };
 
 /** Hints for system error codes that are more specific than `DIAL_FAILED`. */
@@ -128,7 +124,7 @@ export function hintForSeedError(error: DisgoverError): string | undefined {
   if (status !== undefined) return undefined;
   // A peer's refusal already says what to do.
   if (hasRemedy(error)) return undefined;
-  return hintsBySystemCode[systemCode] ?? hintsByFault[error.fault];
+  return (isPage ? undefined : hintsBySystemCode[systemCode]) ?? hintsByFault[error.fault];
 }
 
 /** Advice for the operator on why the node has not joined, if there is any. */

@@ -1,6 +1,7 @@
 // Tells the operator why a node has not joined, and which of its seeds and sources fail.
 
 import { DisgoverError, detailOf, type FaultCode } from '../../../base/errors.js';
+import { isRefusal } from '../../../base/seed-census.js';
 import type { JoinState } from '../../join-report.js';
 import { times } from '../../times.js';
 import type { KademliaDeps } from '../deps.js';
@@ -64,6 +65,8 @@ export class JoinReports {
       fields,
       afterMs: isReplaced ? SEED_DOWN_MS : retryMs,
       lasts: () => this.#isStillFailing(seed),
+      // Such a node has missed a change, as of the secret. One that never joined gets the warning `isolated`.
+      isLoud: this.#join.wasJoined && isRefusal(error),
     });
     if (!isLogged && seed.failures === 1) options.logger.info(fields, SEED_FAILED);
   }
@@ -140,7 +143,8 @@ export class JoinReports {
     const title = state === 'alone' ? 'alone: a group of its own' : 'no node is reachable';
     // The first node of a group needs no seeds, so this may be a mistake, but is no trouble.
     if (!this.#join.wasJoined) return options.logger.warn({ state }, title);
-    const detail = 'all peers have stopped, or this node is cut off from them: check them and the network';
+    const detail =
+      'all peers have stopped, refuse this node, or are cut off from it: see node.bootstrap.explain()';
     reports.raise({
       name: 'isolated',
       warning: new DisgoverError('NO_NODES', detail),

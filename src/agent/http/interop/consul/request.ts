@@ -1,9 +1,9 @@
 // A request to Consul's API: its parameters, and the wait of a blocking read.
 
 import { DisgoverError, quote } from '../../../../base/errors.js';
-import { limits } from '../../../../base/limits.js';
 import { firstEvent } from '../../../../base/runtime/first-event.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
+import { agentLimits } from '../../../limits.js';
 import type { Call } from '../../call.js';
 import type { HttpDeps } from '../../deps.js';
 import { type Filter, parseFilter } from './filter.js';
@@ -70,7 +70,7 @@ export async function nextChange(
     (wake) => topics.onChange(topic, wake),
     (wake) => {
       const jittered = (ms || WAIT_MS) * (1 + WAIT_JITTER * randomFraction(runtime));
-      const timer = runtime.setTimer(Math.min(jittered, limits.waitMs), wake);
+      const timer = runtime.setTimer(Math.min(jittered, agentLimits.waitMs), wake);
       outgoing.once('close', wake);
       return () => timer.cancel();
     },
