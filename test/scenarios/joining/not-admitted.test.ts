@@ -1,7 +1,7 @@
 // @slow
 
 import { expect } from 'chai';
-import { addressOf, SimulatedGroup } from '../../support/simulated-group.js';
+import { addressOf, ID_OF_KEY, SimulatedGroup } from '../../support/simulated-group.js';
 
 const MINUTE_MS = 60_000;
 
@@ -11,7 +11,7 @@ describe('a node that its seed does not admit', () => {
     ['throws', () => expect.fail('a fault of the hook')],
   ] as const) {
     it(`is isolated, and retries with backoff, when the hook ${what}`, async () => {
-      const world = new SimulatedGroup(1);
+      const world = new SimulatedGroup(1, ID_OF_KEY);
       await world.run(async () => {
         let asked = 0;
         const gate = () => {
@@ -33,7 +33,7 @@ describe('a node that its seed does not admit', () => {
   }
 
   it('gets ERR_NOT_ADMITTED from a ping, and does not add the seed to its table', async () => {
-    const world = new SimulatedGroup(2);
+    const world = new SimulatedGroup(2, ID_OF_KEY);
     await world.run(async () => {
       await world.start('gate', [], { admit: () => false });
       const node = await world.start('node');

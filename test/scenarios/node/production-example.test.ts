@@ -260,7 +260,7 @@ describe('the production example', () => {
       const group = new Deployment('pods', 3, { CLIENT_ONLY: 'true' });
       await group.run(async (ips) => {
         const heal = group.nodes.cutOff(AGENT_IPS.slice(0, 2), { from: [...ips, ...AGENT_IPS.slice(2)] });
-        await group.runtime.sleep(5 * MINUTE);
+        await group.runtime.sleep(6 * MINUTE);
         expect(group.ready.filter(({ rooms }) => rooms.counters.active > 0)).to.deep.equal([]);
         heal();
         await group.runtime.sleep(MINUTE);
@@ -272,6 +272,7 @@ describe('the production example', () => {
         'DisgoverJobNotRunning',
         'DisgoverKeeperDown',
         'DisgoverTooFewKeepers',
+        'DisgoverWarningPersists',
       ]);
     });
   });

@@ -115,6 +115,8 @@ describe('a contact whose holders change', () => {
       const [first, ...others] = holdersOf(nodes) as [string, ...string[]];
       const heal = nodes.cutOff(first, { from: [...nodes.byName.keys()].filter((name) => name !== first) });
       await nodes.get('host').unregister(id);
+      // After a shorter cut, the link would deliver the withdrawal late.
+      await nodes.runtime.sleep(4_000);
       heal();
       expect(holdersOf(nodes)).to.deep.equal([first]);
       for (const name of others) await stop(nodes, name);

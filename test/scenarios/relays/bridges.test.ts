@@ -47,7 +47,7 @@ class MixedNetworks {
   /** `each`: what a node has for itself, beside what it shares. */
   constructor(shared: StartOptions = {}, each: () => StartOptions = () => ({})) {
     this.#each = each;
-    this.nodes = new SimulatedGroup(1, shared);
+    this.nodes = new SimulatedGroup(1, { secret: 'none', ...shared });
   }
 
   get any(): (below: number) => number {

@@ -193,7 +193,7 @@ describe('idle sessions', () => {
 
     it('do not bypass the admit hook', () => {
       let isAdmitted = true;
-      return inIdleGroup({ count: 2, options: { admit: () => isAdmitted } }, async (nodes) => {
+      return inIdleGroup({ count: 2, options: { admit: () => isAdmitted, requireIdentity: false } }, async (nodes) => {
         isAdmitted = false;
         await expectCode(nodes.get('node-1').ping(nodes.get('node-0').contact), 'ERR_NOT_ADMITTED');
       });
