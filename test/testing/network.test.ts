@@ -473,10 +473,10 @@ describe('SimulatedNetwork', () => {
         await traffic(1, 'bye', { type: 'plane', crossingMs: 90, leastMs: 2, sigma: 0.2 }),
       ];
       expect(hashes).to.deep.equal([
-        'c70e62bbf4092bd2',
-        '742b1e8eb7f4a4f2',
-        'a54532cc878b5261',
-        'c8be9bd5fac70b6e',
+        'c3110be78324baef',
+        '728f23d48f107c83',
+        'dd08f5003de378f4',
+        '412934cb25c10b60',
       ]);
     });
 

@@ -193,10 +193,13 @@ describe('idle sessions', () => {
 
     it('do not bypass the admit hook', () => {
       let isAdmitted = true;
-      return inIdleGroup({ count: 2, options: { admit: () => isAdmitted, requireIdentity: false } }, async (nodes) => {
-        isAdmitted = false;
-        await expectCode(nodes.get('node-1').ping(nodes.get('node-0').contact), 'ERR_NOT_ADMITTED');
-      });
+      return inIdleGroup(
+        { count: 2, options: { admit: () => isAdmitted, requireIdentity: false } },
+        async (nodes) => {
+          isAdmitted = false;
+          await expectCode(nodes.get('node-1').ping(nodes.get('node-0').contact), 'ERR_NOT_ADMITTED');
+        },
+      );
     });
 
     it('do not bypass the admit hook of a new extension', () =>
