@@ -23,7 +23,9 @@ metadata: { name: shop-host }
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: shop-host }
   minReplicas: 3
-  maxReplicas: 100
+  # A deploy adds up to half as many again, and each host opens DATABASE_POOL_SIZE connections. That makes 90 of PostgreSQL's
+  # default max_connections of 100. For more hosts, raise that or use PgBouncer.
+  maxReplicas: 20
   metrics:
     - type: Resource
       resource:
@@ -49,6 +51,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      # Linux drops a signal to a container's process 1 until that has a handler. With this, the pod has another process 1.
+      shareProcessNamespace: true
       # For the drain, and for slow requests.
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
@@ -70,12 +74,15 @@ spec:
           env:
             - name: HOST_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
+            # For kubectl port-forward, which connects to the pod's loopback address.
+            - { name: ALL_ADDRESSES, value: 'true' }
             - { name: CLIENT_ONLY, value: 'true' }
             - name: KEEPERS
               value: tcp://shop-node-0.shop-nodes:6742,tcp://shop-node-1.shop-nodes:6742,tcp://shop-node-2.shop-nodes:6742
             - { name: GROUP, value: shop-production }
             - { name: SECRET_FILE, value: /etc/disgover/secret }
             - { name: MAX_LEASE_MS, value: '10000' }
+            - { name: DATABASE_POOL_SIZE, value: '3' }
             - name: DATABASE_URL
               valueFrom: { secretKeyRef: { name: shop, key: database-url } }
           ports:

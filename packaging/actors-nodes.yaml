@@ -29,10 +29,11 @@ spec:
   serviceName: shop-nodes
   # One for each --keeper below.
   replicas: 3
-  # The first pod cannot become ready alone. Updates still replace one pod at a time, and wait until it is ready.
+  # The first pod cannot become ready alone.
   podManagementPolicy: Parallel
-  # Gives the hosts time to learn a pod's new address before the next pod stops.
-  minReadySeconds: 10
+  # A rolling update ignores the disruption budget, and would stop a second keeper while one is down. So a change takes effect
+  # only when you evict the pods, as docs/actors/production.md shows.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app.kubernetes.io/name: shop-node }
   template:
@@ -41,6 +42,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      # Linux drops a signal to a container's process 1 until that has a handler. With this, the pod has another process 1.
+      shareProcessNamespace: true
       # An agent says goodbye and exits within 5 seconds. With 0, Kubernetes would not wait until the pod has stopped.
       terminationGracePeriodSeconds: 30
       # Without a time limit, a pod whose machine is cut off is not evicted, and goes on when the machine returns.
@@ -69,7 +72,7 @@ spec:
           image: disgover:0.9.0
           args:
             # A new pod has a new IP address, but keeps its name, which is resolved at each connection.
-            - --listen=tcp://$(POD_IP):6742
+            - --listen=tcp://[$(POD_IP)]:6742
             # Without this, a new pod would pass its probe before DNS leads to it, and the next keeper would be stopped.
             - --advertise=tcp://$(POD_NAME).shop-nodes:6742
             - --keeper=tcp://shop-node-0.shop-nodes:6742

@@ -5,6 +5,8 @@ name: disgover
 x-agent: &agent
   build: { context: .., dockerfile: packaging/Dockerfile }
   restart: unless-stopped
+  # As process 1, the agent would miss a SIGTERM while it loads.
+  init: true
   environment:
     DISGOVER_SEEDS: tcp://agent-1:6742,tcp://agent-2:6742,tcp://agent-3:6742
     DISGOVER_SECRET: ${DISGOVER_SECRET:?set it to the line that disgover secret FILE writes}

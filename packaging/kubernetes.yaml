@@ -44,6 +44,8 @@ spec:
       automountServiceAccountToken: false
       # The variables of these links would begin with DISGOVER_, as the agent's own do.
       enableServiceLinks: false
+      # Linux drops a signal to a container's process 1 until that has a handler. With this, the pod has another process 1.
+      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         fsGroup: 1000

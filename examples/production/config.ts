@@ -15,15 +15,19 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     if (value < least) throw new Error(`${name} must be at least ${least}, got ${value}`);
     return value;
   }
+  function flag(name: string): boolean {
+    if (!/^(true|false|)$/.test(env[name] ?? ''))
+      throw new Error(`${name} must be true or false, got ${env[name]}`);
+    return env[name] === 'true';
+  }
 
   const ip = required('HOST_IP');
   const port = integer('PORT', 8080);
   const leaseMs = integer('LEASE_MS', 10_000);
   const keepers = required('KEEPERS');
-  if (!/^(true|false|)$/.test(env.CLIENT_ONLY ?? ''))
-    throw new Error(`CLIENT_ONLY must be true or false, got ${env.CLIENT_ONLY}`);
   return {
     ip,
+    listenIp: flag('ALL_ADDRESSES') ? undefined : ip,
     port,
     url: `http://${isIPv6(ip) ? `[${ip}]` : ip}:${port}`,
     nodePort: integer('NODE_PORT', 6742),
@@ -32,13 +36,14 @@ export function readConfig(env: NodeJS.ProcessEnv) {
     secretFile: required('SECRET_FILE'),
     // A host whose address is in the list is a keeper itself.
     keepers: keepers === 'self' ? ('self' as const) : listOf(keepers),
-    isClientOnly: env.CLIENT_ONLY === 'true',
+    isClientOnly: flag('CLIENT_ONLY'),
     leaseMs,
     maxLeaseMs: integer('MAX_LEASE_MS', leaseMs, leaseMs),
     trustProxy: isInSubnets(listOf(env.TRUSTED_PROXIES)),
     // If the host closed an idle connection before the load balancer does, a request could get 502.
     keepAliveMs: integer('KEEP_ALIVE_MS', 620_000, 5_000),
     databaseUrl: env.DATABASE_URL,
+    databasePoolSize: integer('DATABASE_POOL_SIZE', 5, 1),
     databaseTimeoutMs: integer('DATABASE_TIMEOUT_MS', 5_000, 1),
     shutdownDelayMs: integer('SHUTDOWN_DELAY_MS', 5_000),
     logLevel: env.LOG_LEVEL || 'info',

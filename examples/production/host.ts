@@ -24,6 +24,7 @@ export async function startHost(config: Config, logger: Logger, nodeOptions: Dis
   const registry = new Registry();
   const store = await openStore(config.databaseUrl, {
     timeoutMs: config.databaseTimeoutMs,
+    poolSize: config.databasePoolSize,
     onError: (err) => logger.warn({ err }, 'database connection failed'),
   });
   // There is no `identity`: each process gets a new key, so that old and new ones can overlap in a deploy.

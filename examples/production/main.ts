@@ -27,7 +27,7 @@ collectDefaultMetrics({ register: registry });
 const sockets = new Set<Socket>();
 server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
 await startApp(host);
-await once(server.listen(config.port, config.ip), 'listening');
+await once(server.listen(config.port, config.listenIp), 'listening');
 
 // Probes and metrics have their own port, which the load balancer does not expose.
 const admin = createServer(async ({ url }, response) => {
@@ -39,7 +39,7 @@ const admin = createServer(async ({ url }, response) => {
     response.end(JSON.stringify(readiness));
   } else response.writeHead(url === '/live' ? 200 : 404).end();
 });
-await once(admin.listen(config.adminPort, config.ip), 'listening');
+await once(admin.listen(config.adminPort, config.listenIp), 'listening');
 logger.info({ url: config.url, node: node.id, savesState: Boolean(config.databaseUrl) }, 'host started');
 
 logger.info({ signal: await stopRequested }, 'host stopping');

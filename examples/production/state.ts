@@ -18,6 +18,16 @@ export interface Store {
   close(): Promise<void>;
 }
 
+/** A store rejects with this if it has got no connection, so that the call cannot reach the database. */
+export class NotSentError extends Error {
+  readonly code: string | undefined;
+
+  constructor({ code, message }: { readonly code?: string; readonly message: string }) {
+    super(message);
+    this.code = code;
+  }
+}
+
 interface Version {
   readonly token: string;
   /** Kept as a string, so that callers never share an object. */
@@ -61,7 +71,11 @@ export async function loadState<Value>(
     // Without this, a former owner could take the token back.
     if (!stillOwns()) throw new StateError('NOT_OWNER', `${key} has moved to another host`);
     return call().catch((cause) => {
-      lastFailure = new StateError(code, `the database has failed for ${key}`, cause);
+      lastFailure = new StateError(
+        cause instanceof NotSentError ? 'UNAVAILABLE' : code,
+        `the database has failed for ${key}`,
+        cause,
+      );
       throw lastFailure;
     });
   }

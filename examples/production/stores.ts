@@ -2,11 +2,13 @@
 
 import { randomUUID } from 'node:crypto';
 import type { QueryResult } from 'pg';
-import type { Store } from './state.js';
+import { NotSentError, type Store } from './state.js';
 
 export interface StoreOptions {
   /** For connecting, and for each call. A connection that is silent for this long is replaced. */
   readonly timeoutMs: number;
+  /** The most connections to PostgreSQL. Default 5. Redis needs only one. */
+  readonly poolSize?: number;
   /** A connection has failed. The store reconnects by itself. */
   onError(error: Error): void;
 }
@@ -29,10 +31,11 @@ const NO_DATABASE: Store = {
 
 const QUERY_CANCELED = '57014';
 
-async function openPostgres(url: string, { timeoutMs, onError }: StoreOptions): Promise<Store> {
+async function openPostgres(url: string, { timeoutMs, poolSize = 5, onError }: StoreOptions): Promise<Store> {
   const { Pool, escapeLiteral } = await import('pg');
   const pool = new Pool({
     connectionString: url,
+    max: poolSize,
     connectionTimeoutMillis: timeoutMs,
     query_timeout: timeoutMs,
   });
@@ -50,7 +53,9 @@ async function openPostgres(url: string, { timeoutMs, onError }: StoreOptions): 
    */
   async function sql(parts: TemplateStringsArray, ...values: string[]): Promise<QueryResult> {
     const statements = String.raw({ raw: parts }, ...values.map(escapeLiteral));
-    const client = await pool.connect();
+    const client = await pool.connect().catch((cause) => {
+      throw new NotSentError(cause);
+    });
     try {
       const results = await client.query(`${setTimeoutAtServer}; ${statements}`);
       client.release();
@@ -149,7 +154,10 @@ async function openRedis(url: string, { timeoutMs, onError }: StoreOptions): Pro
   return {
     take: (key, token) => run(LUA.take, key, token) as Promise<string | null>,
     hasToken: async (key, token) => (await run(LUA.token, key)) === token,
-    write: async (key, token, next) => (await run(LUA.write, key, token, next.token, next.json)) === 1,
+    async write(key, token, next) {
+      if (redis.status !== 'ready') throw new NotSentError({ message: 'the connection to Redis is down' });
+      return (await run(LUA.write, key, token, next.token, next.json)) === 1;
+    },
     close: async () => redis.disconnect(),
   };
 }

@@ -42,8 +42,8 @@ describe('the manifests of a group that scales', () => {
 
   it('are refused with a misspelled field', async () => {
     const apply = 'kubectl apply --dry-run=server --validate=strict --filename -';
-    const outcome = shell(`sed s/minReadySeconds/minReadySecs/ packaging/actors-nodes.yaml | ${apply}`);
-    expect(await outcome.catch(String)).to.include('unknown field "spec.minReadySecs"');
+    const outcome = shell(`sed s/updateStrategy/updateStrategie/ packaging/actors-nodes.yaml | ${apply}`);
+    expect(await outcome.catch(String)).to.include('unknown field "spec.updateStrategie"');
   });
 
   it('select their own pods, and scale only the hosts', async () => {
@@ -63,6 +63,34 @@ describe('the manifests of a group that scales', () => {
     expect(await namesOf(ofHosts as string)).to.deep.equal(['Service/shop', 'PodDisruptionBudget/shop-host']);
     const target = '{.items[*].spec.scaleTargetRef.kind}/{.items[*].spec.scaleTargetRef.name}';
     expect(await shell(`kubectl get hpa --output=jsonpath=${target}`)).to.equal('Deployment/shop-host');
+  });
+
+  it('keep process 1 from the programs, which would miss a SIGTERM while they load', () => {
+    for (const { spec } of [nodes, hosts]) expect(spec?.template.spec?.shareProcessNamespace).to.equal(true);
+  });
+
+  it('leave the update of the keepers to evictions, of which none stops a second one', async () => {
+    expect(nodes.spec?.updateStrategy?.type).to.equal('OnDelete');
+    // This plays the controllers and the kubelet: the last keeper is down.
+    const status = (ready: string) =>
+      `{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"${ready}"}]}}`;
+    for (const [i, ready] of ['True', 'True', 'False'].entries())
+      await shell(`
+        kubectl run shop-node-${i} --image=none --labels=app.kubernetes.io/name=shop-node 2>&1
+        kubectl patch pod shop-node-${i} --subresource=status --patch='${status(ready)}'`);
+    const budget = {
+      observedGeneration: 1,
+      disruptionsAllowed: 0,
+      currentHealthy: 2,
+      desiredHealthy: 2,
+      expectedPods: 3,
+    };
+    await shell(
+      `kubectl patch pdb shop-node --subresource=status --type=merge --patch='${JSON.stringify({ status: budget })}'`,
+    );
+    const update = `sleep() { exit 0; }; { ${sample('kubernetes-update-keepers').trim()}; } 2>&1`;
+    expect(await shell(update)).to.include('disruption budget');
+    expect(await shell('kubectl get pods --output=name')).to.include('shop-node-0');
   });
 
   it("run the manual's command for a keeper", () => {

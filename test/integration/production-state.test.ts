@@ -200,6 +200,21 @@ for (const driver of ['pg', 'ioredis'] as const)
       expect(await stored()).to.deep.equal(['tea']);
     });
 
+    if (driver === 'pg')
+      it('keeps to its pool, and says that a change was not made if it got no connection', async () => {
+        const { store, open } = await startHost({ ...OPTIONS, timeoutMs: 3_000, poolSize: 1 });
+        const cart = await open();
+        const held = proxy.hold('busy');
+        const busy = [1, 2].map((n) => outcomeOf(store.take(`busy ${n}`, 'token')));
+        const next = proxy.hold('busy');
+        const outcome = outcomeOf(add(cart, 'tea'));
+        await (await held).deliver();
+        await next;
+        expect(await outcome).to.equal('UNAVAILABLE');
+        await Promise.all(busy);
+        expect(await cart.read()).to.deep.equal([]);
+      });
+
     it('does not open if the database is down', async () => {
       expect(await outcomeOf(openStore(databaseUrlOf(driver, await freePort()), OPTIONS))).to.match(
         /ECONNREFUSED|cannot connect/,
