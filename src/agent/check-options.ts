@@ -58,8 +58,9 @@ export function checkAgentOptions(where: string, options: AgentOptions): void {
   checkOptions(where, options, OPTIONS);
   const { node, http, dns, control, joins, readers, permissions, orders } = options;
   if (node === undefined || http === undefined) throw badOption(`${where} needs the options node and http`);
-  // The agent uses these two before the node starts.
-  checkOptions(`${where}: node`, { runtime: node.runtime }, { runtime: 'runtime' });
+  // The agent uses these before the node starts.
+  const { runtime, seeds } = node;
+  checkOptions(`${where}: node`, { runtime, seeds }, { runtime: 'runtime', seeds: 'array' });
   if (node.metrics !== undefined && typeof node.metrics?.increment !== 'function')
     throw badOption(`${where}: node.metrics must have the function increment`);
   checkHttp(`${where}: http`, http);

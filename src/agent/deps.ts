@@ -27,6 +27,10 @@ export interface AgentDeps {
   readonly maxSessions?: number | undefined;
   /** Whether the node has a list of keepers. */
   readonly hasKeepers: boolean;
+  /** Whether the arbiter is one of this package, and so reads no field of the application. */
+  readonly hasBuiltInArbiter: boolean;
+  /** The members that fell silent together (see `Losses`). */
+  readonly lostMembers: () => readonly string[];
   readonly dataDir: string | undefined;
   /** `undefined` without a data directory. */
   readonly diskSpace: () => DiskSpace | undefined;
@@ -40,6 +44,10 @@ export interface AgentDeps {
   readonly log: Logger;
   readonly metrics: AgentMetrics;
   readonly name: string;
+  /** The node's option, if it is given. */
+  readonly group: string | undefined;
+  /** Whether nodes without a secret are refused. */
+  readonly hasSecret: () => boolean;
   /** As `AgentOptions.prefer`. */
   readonly prefer: readonly string[];
   readonly state: AgentState;

@@ -4,6 +4,8 @@
 // as this agent. But in a cold start nobody is ready. So waiting members count once they outnumber the seeds that are
 // silent or refuse, behind which a running cluster could be.
 //
+// An agent that remembers no member and has met none waits without a time limit, because its seeds may be mistyped.
+//
 // Invariant: a list that was complete once stays so. Otherwise each agent that starts would make all others unready.
 //
 // Not covered: new agents with a wrong secret that outnumber the seeds which refuse them look like a new cluster.
@@ -20,7 +22,7 @@ import type { Member } from '../cluster/members/member-list.js';
 import { isLiving } from '../cluster/members/state.js';
 import { type Refusals, whyNotAdmitted } from './refusals.js';
 
-/** This long after its start, the agent treats the list that it has as complete. */
+/** This long after its start, or after it has met its first peer, the agent treats the list that it has as complete. */
 const WAIT_MS = 30_000;
 /** A long list of seeds takes longer. The agent then waits until this long after the last has responded or failed. */
 const LAST_SEED_MS = 5_000;
@@ -41,10 +43,12 @@ export interface FirstListDeps {
 
 export class FirstList {
   readonly #deps: FirstListDeps;
-  /** Whether the agent needs no other member. A joined node that has met no member may be the first one. */
-  readonly #mayBeFirst: boolean;
+  /** A joined node that has met no member may be the first one. */
+  readonly #hasOnlyPlainPeers: boolean;
   /** Whether its options let the agent start without the seeds that fail. */
-  readonly #ignoresFailedSeeds: boolean;
+  #ignoresFailedSeeds: boolean;
+  /** The name of a seed file that lists no node. A deploy may not have written it yet, so it founds no cluster. */
+  #emptyFile: string | undefined;
   /** Each DNS query asks for the readiness, so the seeds are counted only in a review. */
   #census: SeedCensus;
   #waitsUntil: number;
@@ -53,11 +57,10 @@ export class FirstList {
 
   constructor(deps: FirstListDeps) {
     const { cluster, runtime, expectsNone, hasFormerMembers } = deps;
-    const { state } = cluster.node;
     this.#deps = deps;
-    this.#ignoresFailedSeeds = expectsNone || (state === 'alone' && !hasFormerMembers);
-    this.#mayBeFirst =
-      this.#ignoresFailedSeeds || (state === 'joined' && cluster.members().length === 1 && !hasFormerMembers);
+    this.#ignoresFailedSeeds = expectsNone;
+    this.#hasOnlyPlainPeers =
+      cluster.node.state === 'joined' && cluster.members().length === 1 && !hasFormerMembers;
     this.#census = this.#seeds.census();
     this.#waitsUntil = runtime.now() + WAIT_MS;
     this.#review();
@@ -72,6 +75,13 @@ export class FirstList {
     if (obstacle !== undefined) return obstacle;
     const now = runtime.now();
     if (this.#census.hasUnheardSeeds) this.#waitsUntil = Math.max(this.#waitsUntil, now + LAST_SEED_MS);
+    if (this.#knowsNobody) {
+      this.#waitsUntil = now + WAIT_MS;
+      const cause = this.#emptyFile
+        ? `the ${this.#emptyFile} names no node`
+        : 'this agent has never reached another member';
+      return `${cause}: check its seeds, or let it begin alone with --expect 1`;
+    }
     const leftMs = this.#waitsUntil - now;
     const lack = leftMs > 0 ? (this.#whyNoCluster() ?? this.#whyNoRows()) : undefined;
     if (lack !== undefined) return `${lack} in ${Math.ceil(leftMs / 1_000)} s`;
@@ -87,8 +97,31 @@ export class FirstList {
     return localViewOf(this.#deps.cluster.node).seeds;
   }
 
+  /** Whether the agent needs no other member. */
+  get #mayBeFirst(): boolean {
+    return this.#ignoresFailedSeeds || this.#hasOnlyPlainPeers;
+  }
+
+  get #knowsNobody(): boolean {
+    const { cluster, rows, hasFormerMembers } = this.#deps;
+    return (
+      !this.#mayBeFirst && !hasFormerMembers && rows.members.size === 1 && cluster.node.state !== 'joined'
+    );
+  }
+
+  /** A node is `alone` if nothing names another one. It becomes so late if a source fails at first. */
+  #readSources(): void {
+    const { cluster, hasFormerMembers } = this.#deps;
+    this.#emptyFile = undefined;
+    if (this.#ignoresFailedSeeds || hasFormerMembers || cluster.node.state !== 'alone') return;
+    const { sources } = cluster.node.bootstrap.explain();
+    this.#emptyFile = sources.find(({ name, seeds }) => name.startsWith('file ') && !seeds)?.name;
+    this.#ignoresFailedSeeds = this.#emptyFile === undefined;
+  }
+
   #review(): void {
     const { cluster, runtime, rows, refusals } = this.#deps;
+    this.#readSources();
     refusals.countSeeds(this.#census);
     if (this.whyMissing() === undefined) return;
     if (!rows.hasComparedWithReady() && whyNotAdmitted(cluster) === undefined) {

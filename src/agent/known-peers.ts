@@ -16,8 +16,8 @@ import { isLiving } from '../cluster/members/state.js';
 import type { Contact } from '../index.js';
 import { defined } from './defined.js';
 import type { AgentDeps } from './deps.js';
+import type { KnownSeeds } from './known-seeds.js';
 import { whyNotAdmitted } from './refusals.js';
-import type { Store } from './store/store.js';
 
 /** How long the former members serve as seeds. Later, only a node without contacts asks them again. */
 const ASKED_MS = 60_000;
@@ -32,8 +32,10 @@ const REMEMBER_MS = 5_000;
 const SETTLED_MS = 600_000;
 
 /** The members of the last run as a source of seeds; `undefined` if none are stored. */
-export function formerPeers(store: Store, isStarting: () => boolean): BootstrapSource | undefined {
-  const peers = store.peers();
+export function formerPeers(
+  peers: readonly Contact[],
+  isStarting: () => boolean,
+): BootstrapSource | undefined {
   const seeds = peers
     .slice(0, limits.seedsPerSource)
     .map(({ id, transport }) => defined({ id, transport }) as Contact);
@@ -71,11 +73,16 @@ type Deps = Pick<AgentDeps, 'node' | 'cluster' | 'store' | 'runtime' | 'registry
  * Stores the members, and again when they change. After all members were off, it makes the cluster remember
  * those of the last run. Returns a function that flushes and stops it.
  */
-export function keepPeers(deps: Deps, rows: AgentRows): () => void {
+export function keepPeers(
+  deps: Deps,
+  rows: AgentRows,
+  ofLastRun: readonly Contact[],
+  seeds: KnownSeeds,
+): () => void {
   const { node, cluster, store, runtime } = deps;
   /** The former members stay stored until the cluster has had the chance to list them again. */
-  let former = store.peers();
-  let stored = JSON.stringify(former);
+  let former = ofLastRun;
+  let stored = JSON.stringify(store.peers());
   let hasOthers = false;
   let timer: Timer | undefined;
   const keep = () => {
@@ -91,11 +98,15 @@ export function keepPeers(deps: Deps, rows: AgentRows): () => void {
     const all = [...peers, ...awaited.filter(({ id }) => rows.members.get(id) === undefined)];
     const text = JSON.stringify(all);
     hasOthers ||= peers.length > 0;
-    if (text === stored || !hasOthers) return;
+    if (!hasOthers) return;
+    const saving = text === stored ? Promise.resolve() : store.keepPeers(all);
     stored = text;
-    store.keepPeers(all).catch(() => {
-      stored = '';
-    });
+    saving.then(
+      () => seeds.onJoined(node.contact),
+      () => {
+        stored = '';
+      },
+    );
   };
   const onMember = (id?: ContactId) => {
     // Two changes cannot wait. Without its first member, a restarted agent would take itself for a new

@@ -28,6 +28,28 @@ export function whyNoList({ cluster, refusals, firstList }: ReadinessDeps): Disg
   return cause === undefined ? undefined : new DisgoverError('NOT_READY', cause);
 }
 
+/** @throws DisgoverError `ERR_NOT_READY` if the agent does not know the list. */
+export function checkHasList({ whyNotReady }: Pick<AgentDeps, 'whyNotReady'>): void {
+  const error = whyNotReady();
+  if (error !== undefined) throw error;
+}
+
+/** Reads the list. A read that waits for changes fails too if the agent loses the list meanwhile. @throws as `checkHasList`. */
+export function withList<Result>(
+  deps: Pick<AgentDeps, 'whyNotReady'>,
+  read: () => Result | Promise<Result>,
+): Result | Promise<Result> {
+  checkHasList(deps);
+  const result = read();
+  return result instanceof Promise ? result.finally(() => checkHasList(deps)) : result;
+}
+
+/** The warning of an agent that lists instances of lost members. */
+export function whyLost({ length }: readonly unknown[]): string | undefined {
+  if (length === 0) return undefined;
+  return `${length} members fell silent together, so this agent may be cut off: it lists their last instances for services that have no others`;
+}
+
 /**
  * Why the agent fails its readiness probes, if it does, with its `status` in `/v1/health`. A keeper fails
  * them while it does not count for new claims, so that a deploy waits. DNS, reads and writes work meanwhile.

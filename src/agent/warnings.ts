@@ -10,6 +10,7 @@ import type { Cluster } from '../cluster/index.js';
 import { addressOf } from '../cluster/member.js';
 import { expiryText } from '../node/certificate-expiry.js';
 import type { AgentDeps } from './deps.js';
+import { whyLost } from './readiness.js';
 import type { DiskSpace } from './store/disk-space.js';
 
 const MIB = 2 ** 20;
@@ -29,6 +30,7 @@ const sources: Readonly<Record<string, (deps: AgentDeps) => readonly Finding[]>>
     [whyUntrusted(), 'authority'],
   ],
   disk: ({ diskSpace }) => [[ofDisk(diskSpace())]],
+  lost: ({ lostMembers }) => [[whyLost(lostMembers())]],
   name: ({ cluster }) => ofNames(cluster),
   sessions: ({ node }) =>
     node

@@ -3,7 +3,7 @@
 import { badValue } from './option-checks.js';
 
 /** As in SRV records. */
-const MAX_WEIGHT = 65_535;
+export const MAX_WEIGHT = 65_535;
 
 /** Default 1. A number in quotes counts too. `undefined` if the weight is invalid. */
 export function weightIn(data: unknown): number | undefined {

@@ -114,8 +114,14 @@ export interface Health {
   readonly warning?: string;
   /** Absent if there are none. They do not change `status`. */
   readonly warnings?: readonly AgentWarning[];
+  /** The reason, while the agent is in maintenance mode. */
+  readonly maintenance?: string;
   readonly id: ContactId;
   readonly name?: string;
+  /** Absent for the default group. */
+  readonly group?: string;
+  /** Whether other nodes need a secret to join. */
+  readonly hasSecret?: boolean;
   /** Whether the node has joined others: `joining`, `joined`, `alone`, `isolated`. */
   readonly state: string;
   /** Living members, the agent included. */
@@ -424,13 +430,19 @@ export class AgentClient {
   }
 
   /** Keeps a node out until it is approved. */
-  async deny(id: IdInput, call: CallOptions = {}): Promise<{ readonly node: ContactId }> {
+  async deny(
+    id: IdInput,
+    call: CallOptions = {},
+  ): Promise<{ readonly node: ContactId; readonly isConfirmed?: boolean }> {
     checkCallOptions('deny', call);
     return this.#decide('deny', id, call);
   }
 
   /** Excludes a member until it is approved again. */
-  async remove(id: IdInput, call: CallOptions = {}): Promise<{ readonly node: ContactId }> {
+  async remove(
+    id: IdInput,
+    call: CallOptions = {},
+  ): Promise<{ readonly node: ContactId; readonly isConfirmed?: boolean }> {
     checkCallOptions('remove', call);
     return this.#decide('remove', id, call);
   }

@@ -33,6 +33,7 @@ import {
 } from './list/cluster-list.js';
 import { setFinderOf } from './list/find-set.js';
 import type { Unhealthy } from './list/health-list.js';
+import type { Losses } from './list/losses.js';
 import { runOf } from './list/runs.js';
 import { ServiceList } from './list/service-list.js';
 import { Services } from './list/services.js';
@@ -99,6 +100,7 @@ export class Cluster {
     this.#list = new ClusterList({
       host: () => this.#exchange.host,
       known: () => this.#exchange.members.list,
+      members: agent && (() => this.#exchange.members),
       findSet: setFinderOf(node, () => ['guest', 'refused'].includes(this.control.state)),
       store,
       onDecided: (ended) => {
@@ -202,7 +204,7 @@ export class Cluster {
       run: runOf(members.me) as number,
       hasStates: agent !== undefined,
       isAdmitted: (own) => {
-        const listed = host.refusalOf && this.#list.listedParts(own.id);
+        const listed = host.refusalOf && directory.find(own.id)?.contact;
         return listed === undefined || host.refusalOf?.(own.contact, listed) !== 'ID_KEY_MISMATCH';
       },
       onRun: (run) => this.#describe({ run, born: startOf(members.me.contact) }),
@@ -227,6 +229,8 @@ export class Cluster {
       members: members.list,
       own: this.#ownRows,
       rules: this.#list.rules,
+      losses: this.#list.losses as Losses,
+      turns: this.#exchange.turns,
       describe: (fields) => this.#describe(fields),
       remember: (former) => {
         for (const member of former) members.remember(EncodedContact.from(member));

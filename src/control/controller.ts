@@ -62,9 +62,9 @@ export interface Controller extends Authority {
    */
   approve(node: string): Promise<number>;
   /** Excludes a node, member or not, until it is approved. @throws as `approve`. */
-  deny(node: string): Promise<void>;
+  deny(node: string): Promise<Exclusion>;
   /** Like `deny`, but only for members and approved nodes. @throws as `approve`, `ERR_MEMBER_NOT_FOUND`. */
-  remove(node: string): Promise<void>;
+  remove(node: string): Promise<Exclusion>;
   /**
    * Begins an epoch above all that this node knows, and resolves to its number. The members then follow this
    * controller's store, even if they had another one. @throws DisgoverError `ERR_CONTROL_UNAVAILABLE`.
@@ -72,6 +72,11 @@ export interface Controller extends Authority {
   newEpoch(): Promise<number>;
   /** `entries` of the log, or `known` while the store cannot be reached. */
   entries(after?: number, limit?: number): Promise<readonly LogEntry[]>;
+}
+
+export interface Exclusion {
+  /** False if no other member has confirmed the decision. They go on admitting the node until they reach a controller. */
+  readonly isConfirmed: boolean;
 }
 
 /** How often the leader checks for ended and forbidden members. */
@@ -250,14 +255,14 @@ class StoredController implements Controller {
     return verdicts.approve(node, host.guests().find(({ id }) => id === node)?.roles ?? []);
   }
 
-  async deny(node: string): Promise<void> {
+  async deny(node: string): Promise<Exclusion> {
     await this.#used().verdicts.deny(node);
-    await this.#running?.host.spread?.();
+    return { isConfirmed: (await this.#running?.host.spread?.()) ?? true };
   }
 
-  async remove(node: string): Promise<void> {
+  async remove(node: string): Promise<Exclusion> {
     await this.#used().verdicts.remove(node);
-    await this.#running?.host.spread?.();
+    return { isConfirmed: (await this.#running?.host.spread?.()) ?? true };
   }
 
   async newEpoch(): Promise<number> {

@@ -1,10 +1,9 @@
 // Resolves a name at an agent, for the resolver and for `disgover resolve`.
 
 import type { Contact } from '../base/contracts/contact.js';
-import { DisgoverError } from '../base/errors.js';
+import type { DisgoverError } from '../base/errors.js';
 import { idOfName } from '../base/id/name.js';
 import type { AgentClient } from '../client/agent-client.js';
-import type { Endpoint } from './endpoint.js';
 import { contactsNamed, onlyNoNodes, otherCase } from './endpoints.js';
 import type { Pool } from './pool.js';
 
@@ -13,18 +12,7 @@ interface Call {
   readonly timeoutMs?: number;
 }
 
-const isWaiting = async (client: AgentClient, call: Call) => (await client.health(call)).status === 'waiting';
-
-/** @throws DisgoverError `ERR_NOT_READY` while the list of the agent may be incomplete or old. */
-export async function checkReady(client: AgentClient, call: Call): Promise<void> {
-  if (await isWaiting(client, call))
-    throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
-}
-
-/**
- * As `contactsNamed`; `fresh` and `last` are those of `Source.lookUp`. Only a ready agent can confirm that a
- * name or an endpoint of `last` is gone. @throws as `checkReady` and the client.
- */
+/** As `contactsNamed`; `fresh` and `last` are those of `Source.lookUp`. @throws as the client. */
 export async function namedAtAgent(
   client: AgentClient,
   name: string,
@@ -41,22 +29,12 @@ export async function namedAtAgent(
     const known = await client.find({ name }, quiet);
     return known && fresh ? client.find({ name }, { ...quiet, fresh }) : known;
   };
-  const list = async (name: string) => {
+  const instances = async (name: string) => {
     const { instances, nearness } = await client.service(name, { ...call, prefer });
     last?.setNearness(nearness);
+    // The pool would keep them if the lookup of an entity of this name then fails.
+    if (instances.length === 0) last?.drop(({ contact }) => contact.service === name);
     return instances;
-  };
-  const instances = async (name: string) => {
-    const listed = await list(name);
-    const ids = new Set(listed.map(({ id }) => id));
-    const isGone = ({ contact }: Endpoint) => contact.service === name && !ids.has(contact.id);
-    if (!last?.endpoints.some(isGone)) return listed;
-    // An agent that has just restarted lists only its own instances, so it can add endpoints but remove none.
-    if (await isWaiting(client, call))
-      return [...listed, ...last.endpoints.filter(isGone).map(({ contact }) => contact)];
-    const again = await list(name);
-    if (again.length === 0) last.drop(isGone);
-    return again;
   };
   let noNodes: DisgoverError | undefined;
   const entity = (name: string) =>
@@ -67,8 +45,7 @@ export async function namedAtAgent(
   const source = { instances, entity };
   const found = await contactsNamed(source, name);
   if (found.length > 0) return found;
-  await checkReady(client, call);
-  // The agent may have got its list during the lookup of the entity.
+  // The service may have begun during the lookup of the entity.
   const listed = (await client.services(call)).map((service) => service.name);
   const other = listed.includes(name) ? name : otherCase(name, listed);
   if (other !== undefined) return contactsNamed(source, other);

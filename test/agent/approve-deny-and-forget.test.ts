@@ -5,6 +5,7 @@ import { AgentMachines, type Machine } from '../support/agent-machines.js';
 import { outcome, story } from '../support/simulated-agents.js';
 
 interface Scene {
+  cutOffLeader(): void;
   readonly leader: Machine;
   add(name: string, options?: Partial<AgentOptions>): Promise<Machine>;
   decide(verb: string, text: string): ReturnType<Machine['ask']>;
@@ -27,7 +28,7 @@ const withLeader = (tell: (scene: Scene) => Promise<void>) => async () => {
       if (answer.status < 400) await sleep(15_000);
       return answer;
     };
-    await tell({ leader, add, decide, sleep });
+    await tell({ leader, add, decide, sleep, cutOffLeader: () => world.group.cutOff(leader.host) });
   });
 };
 
@@ -44,6 +45,18 @@ describe("an operator's decision", () => {
           verb === 'approve' ? 200 : '503 ERR_NOT_READY',
         );
       }
+    }),
+  );
+
+  it(
+    'says that no member has confirmed it if the controller is cut off',
+    withLeader(async ({ add, decide, cutOffLeader }) => {
+      for (const name of ['web1', 'web2']) {
+        await add(name);
+        await decide('approve', name);
+      }
+      cutOffLeader();
+      expect((await decide('remove', 'web2')).json.isConfirmed).to.equal(false);
     }),
   );
 
@@ -80,7 +93,7 @@ describe("an operator's decision", () => {
       for (const id of ['Rwz2/fbXTEu28I2U8uL4Ht0yq7M=', idOf('retired machine 10'), idOf('web')]) {
         const known = await leader.ask('POST', `/v1/control/deny/${encodeURIComponent(id)}?known=true`);
         expect(outcome(known)).to.equal('404 ERR_MEMBER_NOT_FOUND');
-        expect((await decide('deny', id)).json).to.deep.equal({ node: id });
+        expect((await decide('deny', id)).json).to.deep.equal({ node: id, isConfirmed: true });
       }
       const { json } = await leader.ask('GET', '/v1/log?latest=true&limit=1');
       expect(json.entries).to.have.length(1);

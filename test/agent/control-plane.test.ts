@@ -76,18 +76,19 @@ describe('agents with a control plane', () => {
     await untilState(other, 'normal');
   });
 
-  it('end no registration of another host while they are removed', async () => {
+  it('take no puts and end no registration of another host while they are removed', async () => {
     const { leader, client } = await startLeader();
     const other = await start(leader);
     const { registry, cluster } = other;
     const [theirs, own] = [idOf('theirs'), idOf('own')];
     await leader.registry.put({ id: theirs, data: 1 });
     await until(() => registry.get(theirs) !== undefined && cluster.control.state === 'normal');
+    await registry.put({ id: own, data: 1 });
     await client.remove(other.node.id);
     await until(() => cluster.control.state === 'refused');
     await expectCode(registry.delete(theirs), 'ERR_NOT_READY');
     await expectCode(registry.put({ id: theirs, data: 2 }), 'ERR_NOT_READY');
-    for (const data of [1, 2]) await registry.put({ id: own, data });
+    await expectCode(registry.put({ id: own, data: 2 }), 'ERR_NOT_READY');
     expect(await registry.delete(own)).to.equal(true);
     await client.approve(other.node.id);
     await until(() => cluster.control.state === 'normal' && registry.get(theirs)?.data === 1);

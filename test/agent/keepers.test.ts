@@ -54,8 +54,24 @@ describe('agents that are keepers', () => {
     }),
   );
 
-  it('get ready one after the other, if each start waits for the one before', () => {
+  it('get ready when the second has started, however late that is', () => {
     const world = new AgentMachines(() => ({ keepers: KEEPERS, seeds: [] }));
+    return world.runtime.run(async () => {
+      const first = await world.add();
+      await world.runtime.sleep(120_000);
+      expect(await probes(first)).to.eql(['waiting', 503, 503]);
+      const second = await world.add();
+      await world.runtime.sleep(35_000);
+      for (const keeper of [first, second]) expect(await probes(keeper)).to.eql(READY);
+    });
+  });
+
+  it('get ready one after the other, if the first may begin alone', () => {
+    const world = new AgentMachines((slot) => ({
+      keepers: KEEPERS,
+      seeds: [],
+      ...(slot === 0 && { expect: 1 }),
+    }));
     return world.runtime.run(async () => {
       for (const _ of KEEPERS) {
         const keeper = await world.add();

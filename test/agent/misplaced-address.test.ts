@@ -7,7 +7,7 @@ import { expectCode } from '../support/expect-code.js';
 import { runQuickly } from '../support/quick-command.js';
 
 const options = { node: { expect: 1 } };
-const misplaced = { service: 'shop', data: { ip: '127.0.0.7', port: 8080 } };
+const misplaced = { ip: '127.0.0.7', port: 8080 };
 const LISTS = ['/v1/export/prometheus', '/v1/export/traefik', '/registry/list', '/v1/health/service/shop'];
 const textAt = async (url: string) => (await fetch(url)).text();
 
@@ -17,7 +17,7 @@ describe('an instance with an address that the resolver does not read', () => {
   it('is found, but its callers are told the field instead of an endpoint', () =>
     withAgents(1, options, async ([{ http, cluster }]) => {
       const client = new AgentClient({ url: http });
-      await client.put(misplaced);
+      await cluster.services.register('shop', { data: misplaced });
       expect(await client.instances('shop')).to.have.length(1);
       for (const directory of [cluster, client]) {
         const { message } = await expectCode(resolver(directory).connect('shop'), 'ERR_NO_ENDPOINT');
@@ -29,9 +29,9 @@ describe('an instance with an address that the resolver does not read', () => {
     }));
 
   it('is not exported, unlike one whose data is a URL', () =>
-    withAgents(1, options, async ([{ http }]) => {
+    withAgents(1, options, async ([{ http, cluster }]) => {
       const client = new AgentClient({ url: http });
-      await client.put(misplaced);
+      await cluster.services.register('shop', { data: misplaced });
       await client.put({ service: 'shop', data: 'http://127.0.0.8:9090' });
       for (const path of LISTS)
         expect(await textAt(`${http}${path}`), path)

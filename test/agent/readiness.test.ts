@@ -77,8 +77,8 @@ describe('an agent with a long list of unresponsive seeds @slow', () => {
     expect(await responsesWith('127.1.0.1')).to.deep.equal(['ERR_NOT_READY', 1]);
   });
 
-  it('becomes ready alone when all seeds have failed', async () => {
-    expect(await responsesWith('127.1.0.9')).to.deep.equal(['ERR_NOT_READY', 0]);
+  it('gives them no list when all seeds have failed', async () => {
+    expect(await responsesWith('127.1.0.9')).to.deep.equal(['ERR_NOT_READY']);
   });
 });
 

@@ -19,7 +19,7 @@ function notices(isOutside = () => false) {
   };
   told.watch(node as never, undefined, isOutside);
   const seedFails = (code: string, message: string, seed = SEED) =>
-    told.logger.warn({ seed: [seed], code: `ERR_${code}`, detail: message }, 'seed failed');
+    told.logger.warn({ seed: [seed], code, detail: message }, 'seed failed');
   const refused = (remote: string, detail = 'x', more = {}) =>
     events.emit('refused', { remote, code: 'BAD_SECRET', detail, ...more });
   return { lines, clock, events, told, seedFails, refused };
@@ -54,7 +54,7 @@ describe('Notices', () => {
 
   it('says that a seed has gone down, and when a condition other than that of a seed has ended', () => {
     const { lines, told } = notices();
-    const ofSeed = { seed: [SEED], code: 'ERR_TIMEOUT', detail: 'TIMEOUT: x' };
+    const ofSeed = { seed: [SEED], code: 'TIMEOUT', detail: 'TIMEOUT: x' };
     told.logger.info(ofSeed, 'seed failed');
     told.logger.info({ ...ofSeed, condition: 'seedFailing' }, 'ended: seed failed');
     told.logger.info({ condition: 'paused' }, 'ended: TIMEOUT: y');

@@ -35,8 +35,8 @@ describe('AgentClient', () => {
   let agent: Agent;
   let client: AgentClient;
 
-  const start = async (http = {}) => {
-    const node = { transport: tcp({ host: '127.0.0.1', port: 0 }), secret: 'none' };
+  const start = async (http = {}, rules = {}) => {
+    const node = { transport: tcp({ host: '127.0.0.1', port: 0 }), secret: 'none', ...rules };
     agent = await startAgent({ node, http: { host: '127.0.0.1', port, ...http } });
   };
 
@@ -91,7 +91,12 @@ describe('AgentClient', () => {
     ]);
   });
 
-  it('warns of a text field in a contact that gets a random id, once each and a bounded number of times', async () => {
+  it('warns of a text field in a contact that gets a random id under a custom arbiter, once each and a bounded number of times', async () => {
+    await expectCode(client.put({ title: 'db' }), 'ERR_UNKNOWN_FIELD');
+    await agent.close();
+    port = await freePort();
+    client = new AgentClient({ url: `http://127.0.0.1:${port}` });
+    await start({}, { arbiter: (_, candidate) => candidate, arbiterDefaults: (contact) => contact });
     const warnings = await warningsDuring(async () => {
       await client.put({ service: 'db', zone: 'a' });
       for (let i = 0; i < 4 * limits.warningsOfACode; i++) await client.put({ [`title${i >> 1}`]: 'db' });

@@ -75,7 +75,7 @@ describe('an unknown name', () => {
 
   it('is an error at an agent that waits for admission', () =>
     withAgents(1, { requireControl: true }, async ([{ http }]) => {
-      await expectCode(new AgentClient(http).find({ name: 'db' }), 'ERR_NO_NODES');
+      await expectCode(new AgentClient(http).find({ name: 'db' }), 'ERR_NOT_READY');
     }));
 
   it('is an error for the resolver of a ready agent that has met no other member', async () => {

@@ -43,10 +43,13 @@ describe('a tombstone in a signed group', () => {
       };
       for (const [how, tombstone] of Object.entries(forged)) {
         other.rules.receive(tombstone);
-        expect(other.rules.isDeleted(origin, row, 5), how).to.equal(false);
+        expect(other.rules.isDeleted(origin, row, { stamp: 5 }), how).to.equal(false);
       }
       other.rules.receive(genuine);
-      expect([5, 6].map((stamp) => other.rules.isDeleted(origin, row, stamp))).to.deep.equal([true, false]);
+      expect([5, 6].map((stamp) => other.rules.isDeleted(origin, row, { stamp }))).to.deep.equal([
+        true,
+        false,
+      ]);
     });
 });
 

@@ -157,7 +157,7 @@ describe('two clusters of one group', () => {
       const { id } = (await put(live[0], 'deleted', { data: 3 })).json;
       await sleep(1_000);
       await remove(mover, 'deleted');
-      expect(mover.agent.store.tombstones().map((tombstone) => tombstone.id)).to.eql([id]);
+      expect(mover.agent.store.tombstones().map((tombstone) => tombstone.id)).to.include(id);
       await mover.stop('close');
       seed(mover, addressOf(trial[0]));
       await mover.start();

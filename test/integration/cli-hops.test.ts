@@ -267,6 +267,7 @@ describe('disgover hops', () => {
     [() => ['--tell-known'], 64, 'BAD_OPTION: --tell-known works only in the model: add --model'],
     [() => ['--report', path('kept')], 64, 'BAD_OPTION: two flags name the file'],
     [() => ['--latency-unit', 's'], 64, 'BAD_OPTION: --latency-unit needs --latency'],
+    [() => ['--latency', '200'], 64, 'BAD_OPTION: --latency takes a CSV file'],
     [() => ['--latency', path('kept')], 65, 'BAD_MATRIX: --latency'],
     [() => ['--latency', path('none')], 66, 'FILE_UNREADABLE: '],
     [() => ['--report', path('none/a.html')], 71, 'FILE_UNWRITABLE: '],

@@ -121,7 +121,7 @@ describe('disgover node', () => {
   it('logs JSON lines on stderr with --log-level', async () => {
     const node = new Command(['node', '--seed', 'tcp://127.0.0.1:1', '--log-level', 'info']);
     const logged = JSON.parse(await node.errorLine());
-    expect(logged).to.include({ name: 'disgover', msg: 'seed failed', code: 'ERR_DIAL_FAILED' });
+    expect(logged).to.include({ name: 'disgover', msg: 'seed failed', code: 'DIAL_FAILED' });
     expect(JSON.parse(await node.errorLine(/"state"/))).to.include({ state: 'isolated' });
   });
 

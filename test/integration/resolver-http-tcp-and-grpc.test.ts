@@ -830,7 +830,7 @@ describe('the resolver', () => {
       expect(await failureOfIntercepted('web')).to.equal('ERR_NO_ENDPOINT');
     });
 
-    it('keeps the last list while a restarted agent does not know its cluster, and adds its new instances', async () => {
+    it('keeps the last list while a restarted agent does not know its cluster', async () => {
       let now = 0;
       const http = { host, port: await freePort() };
       const first = await startBeside(agent, { http });
@@ -846,9 +846,9 @@ describe('the resolver', () => {
         node: { seeds: [`tcp://${host}:${await freePort()}`], strict: false },
       });
       ends.push(() => second.close());
-      for (const port of [81, 82]) await second.cluster.services.register('web', { data: { port } });
+      await second.cluster.services.register('web', { data: { port: 81 } });
       for (now = 1_000; now <= 2_000; now += 1_000)
-        expect((await names.endpoints('web')).map(({ port }) => port)).to.have.members([80, 81, 82]);
+        expect((await names.endpoints('web')).map(({ port }) => port)).to.have.members([80]);
     });
 
     it('does not keep the process alive', async () => {

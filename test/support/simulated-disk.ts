@@ -52,6 +52,8 @@ export class Disk {
 function databaseOf(image: Image): Database {
   const database = new Sqlite(':memory:');
   migrate(database);
+  // The store creates this table only when it needs it, but an image has a fixed list of tables.
+  database.exec('CREATE TABLE seeds (seed TEXT NOT NULL)');
   for (const [table, rows] of image) {
     database.exec(`DELETE FROM ${table}`);
     for (const row of rows) {

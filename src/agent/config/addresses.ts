@@ -10,6 +10,7 @@ import { listenError } from '../../io/sockets/listen-error.js';
 import type { Findings } from './findings.js';
 import type { Settings } from './keys.js';
 import type { HostAndPort } from './kinds.js';
+import { whyRemote } from './remote-seeds.js';
 import { DEFAULT_LISTEN, isUnreachable, needsRoot, RUNNING_AS_ROOT } from './transports.js';
 
 interface Listener extends HostAndPort {
@@ -80,10 +81,12 @@ export function checkSeeds(settings: Settings, keepers: readonly Seed[], finding
   const twice = new Set(addresses.filter((seed, i) => addresses.indexOf(seed) !== i));
   const { name } = findings.placeOf('seeds');
   for (const seed of twice) findings.notes.push(`${name}: ${seed} is listed twice`);
-  if (isUnreachable(settings, [...addresses, ...keepers.filter((keeper) => typeof keeper === 'string')]))
-    findings.notes.push(
-      `others cannot connect to 127.0.0.1: ${findings.setting('listen', '"tcp://OWN-ADDRESS:PORT"')} lets them`,
-    );
+  const named = [...addresses, ...keepers.filter((keeper) => typeof keeper === 'string')];
+  const setting = listenSetting(findings);
+  const remote = listensByDefault(settings) ? whyRemote(named, setting) : undefined;
+  if (remote !== undefined) findings.refuse('seeds', 'BAD_ADVERTISE', remote);
+  else if (isUnreachable(settings, named))
+    findings.notes.push(`others cannot connect to 127.0.0.1: ${setting} lets them`);
   const own = [...listen, ...advertise];
   const isOwn = (seed: string) => {
     const { type, host, port } = parseAddress(seed, 'tcp');
@@ -93,4 +96,12 @@ export function checkSeeds(settings: Settings, keepers: readonly Seed[], finding
   if (!isAlone || expect === 1 || keepers.length > 0) return;
   const advice = `name another node, or say with ${findings.setting('expect', '1')} that this one begins alone`;
   findings.refuse('seeds', 'SEED_IS_SELF', advice);
+}
+
+export function listensByDefault({ listen, advertise }: Settings): boolean {
+  return listen === undefined && advertise === undefined;
+}
+
+export function listenSetting(findings: Findings): string {
+  return findings.setting('listen', '"tcp://OWN-ADDRESS:PORT"');
 }

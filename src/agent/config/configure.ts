@@ -10,7 +10,7 @@ import type { AgentOptions } from '../interface.js';
 import { CheckPolicy } from '../registry/probes/policy.js';
 import { checkAddresses, checkSeeds } from './addresses.js';
 import { type ConfigPaths, readConfigFiles } from './config-file.js';
-import { checkDataFolder, defaultDataFolder } from './data-folder.js';
+import { checkDataFolder, chooseDataFolder } from './data-folder.js';
 import { Findings } from './findings.js';
 import { whyOpen } from './gate.js';
 import { httpOptions } from './http-options.js';
@@ -44,7 +44,9 @@ export async function configure(
   const findings = new Findings(read.places, files.length === 0 ? flagOf : undefined, read.turnedOff);
   const { settings, written, places, services } = read;
   // A file with syntax errors is read in part. Checks of missing settings would report false problems.
-  const options = read.isPartial ? undefined : await optionsOf(read, environment, findings);
+  const options = read.isPartial
+    ? undefined
+    : await optionsOf(read, environment, findings, isRunning === false);
   if (options !== undefined) {
     const isOver = read.problems.length > 0;
     await checkAddresses(settings, options.http, findings, isOver || isRunning);
@@ -77,10 +79,13 @@ async function optionsOf(
   read: ReadSettings,
   environment: Environment,
   findings: Findings,
+  isStart: boolean,
 ): Promise<AgentOptions> {
   const { settings } = read;
   const http = await httpOptions(settings, findings);
-  const dataDir = settings.data_dir ?? defaultDataFolder(environment, http.port);
+  const dataDir =
+    settings.data_dir ??
+    (await findings.try('data_dir', () => chooseDataFolder(environment, http.port, isStart)));
   if (dataDir !== undefined) await findings.try('data_dir', () => checkDataFolder(dataDir));
   const { control } = settings;
   if (control === 'sqlite' && dataDir === undefined)

@@ -20,7 +20,8 @@ export interface Endpoint {
 /** The syntax is that of a seed. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_PORT`. */
 export function parseEndpoint(name: string): (text: string) => Endpoint {
   return (written) => {
-    const text = addressText(written);
+    // A template such as `[$(POD_IP)]:6742` must work for both kinds of address.
+    const text = addressText(written).replace(/\[(\d+(?:\.\d+){3})\]/, '$1');
     const [, port] = /^[^/]*:([^:/\]]*)(?:\/|$)/.exec(text.replace(/^[\w+-]+:\/\//, '')) ?? [];
     if (port === undefined) {
       const expected = 'expected tcp://HOST:PORT or ws://HOST:PORT';

@@ -8,11 +8,13 @@ import { asDisgoverError, detailOf } from '../../base/errors.js';
 import type { DisgoverOptions } from '../../index.js';
 import { defined } from '../defined.js';
 import { interfaceAddresses } from '../registry/probes/policy.js';
+import { listenSetting, listensByDefault } from './addresses.js';
 import { certificateNotes } from './certificate-notes.js';
 import type { Findings } from './findings.js';
 import { groupOptions } from './group-options.js';
 import type { KeyName, Settings } from './keys.js';
 import { renameOptions } from './option-names.js';
+import { withoutRemote } from './remote-seeds.js';
 import type { Environment } from './settings.js';
 import { DEFAULT_LISTEN, makeTransports } from './transports.js';
 
@@ -39,7 +41,10 @@ export async function nodeOptions(
   });
   if (transport.length > 0) findings.notes.push(...certificateNotes({ listen, advertise, tls }, nameOf));
   const dial = { ...options.dial, ...defined({ allow: ownNetworks(settings) }) };
-  return { transport, seeds, ...options, dial };
+  const usable = listensByDefault(settings)
+    ? seeds.map((seed) => withoutRemote(seed, listenSetting(findings)))
+    : seeds;
+  return { transport, seeds: usable, ...options, dial };
 }
 
 /** A node dials private addresses only in the ranges of its own ones and its seeds. A host name shows no range. */

@@ -37,7 +37,9 @@ const MAX_NAME_BYTES = 255;
 const MAX_LABEL_BYTES = 63;
 const POINTER = 0xc0;
 const DOT = 0x2e;
-const [CLASS_IN, IXFR, AXFR] = [1, 251, 252];
+const [CLASS_IN, CLASS_ANY, IXFR, AXFR] = [1, 255, 251, 252];
+/** In the seventh byte of an OPT record after its name. */
+const DNSSEC_OK = 0x80;
 
 export interface Query {
   readonly bytes: Buffer;
@@ -48,6 +50,8 @@ export interface Query {
   type: number;
   /** The size of the answer that the client takes over UDP. Present only with EDNS. */
   udpBytes: number | undefined;
+  /** The flag that the answer must repeat (RFC 3225), or 0. */
+  ednsFlags: number;
   /** Present if the query gets this code whatever its name is. */
   error: Rcode | undefined;
 }
@@ -57,7 +61,15 @@ const scratch = Buffer.alloc(MAX_NAME_BYTES);
 /** `undefined` for a message that must get no answer: it has no header, or is an answer itself. */
 export function readQuery(bytes: Buffer): Query | undefined {
   if (bytes.length < HEADER_BYTES || bytes.readUInt8(2) & 0x80) return undefined;
-  const query: Query = { bytes, end: HEADER_BYTES, name: '', type: 0, udpBytes: undefined, error: undefined };
+  const query: Query = {
+    bytes,
+    end: HEADER_BYTES,
+    name: '',
+    type: 0,
+    udpBytes: undefined,
+    ednsFlags: 0,
+    error: undefined,
+  };
   const isValid = bytes.readUInt16BE(4) === 1 && readQuestion(query) && readRecords(query);
   const hasOtherOpcode = (bytes.readUInt8(2) & 0x78) !== 0;
   if (hasOtherOpcode) query.error = 'NOTIMP';
@@ -80,7 +92,8 @@ function readQuestion(query: Query): boolean {
   query.name = scratch.toString('latin1', 0, length);
   query.type = bytes.readUInt16BE(at);
   query.end = at + 4;
-  if (bytes.readUInt16BE(at + 2) !== CLASS_IN || query.type === AXFR || query.type === IXFR)
+  const kind = bytes.readUInt16BE(at + 2);
+  if ((kind !== CLASS_IN && kind !== CLASS_ANY) || query.type === AXFR || query.type === IXFR)
     query.error = 'REFUSED';
   return true;
 }
@@ -107,6 +120,7 @@ function readRecords(query: Query): boolean {
         Math.max(bytes.readUInt16BE(at + 2), MIN_UDP_BYTES),
         agentLimits.dns.udpBytes,
       );
+      query.ednsFlags = bytes.readUInt8(at + 6) & DNSSEC_OK;
       if (bytes[at + 5] !== 0) query.error = 'BADVERS';
     }
     at += 10 + bytes.readUInt16BE(at + 8);

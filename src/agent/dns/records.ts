@@ -2,6 +2,7 @@
 
 import packet, { type Answer } from 'dns-packet';
 import { canonicalIp, parseIp } from '../../base/address/ip.js';
+import { MAX_WEIGHT } from '../../base/weight.js';
 import { type Endpoint, shareOf } from '../../resolve/endpoint.js';
 import { agentLimits } from '../limits.js';
 import { HEADER_BYTES, types } from './query.js';
@@ -127,10 +128,11 @@ export class ZoneRecords {
     return records;
   }
 
-  /** Records of the types A, AAAA, CNAME and SRV. Equal ones come once. */
+  /** Records of the types A, AAAA, CNAME and SRV. Equal ones come once, and endpoints at one port add up their weights. */
   #addresses(endpoints: readonly Endpoint[], type: number): DnsRecord[] {
     const hosts = new Map<string, Host>();
     const records = new Map<string, DnsRecord>();
+    const weights = new Map<string, number>();
     for (const endpoint of endpoints) {
       const { host: text, port } = endpoint;
       const second = type === types.SRV ? undefined : otherFamilyOf(endpoint);
@@ -141,8 +143,10 @@ export class ZoneRecords {
       const { name, address } = host;
       if (host.type === type) records.set(name, address ?? new DnsRecord('CNAME', this.#ttl, name));
       if (type !== types.SRV || port === undefined) continue;
-      const data = { priority: 1, weight: shareOf(endpoint), port, target: name };
-      records.set(`${name} ${port}`, new DnsRecord('SRV', this.#ttl, data, address));
+      const key = `${name} ${port}`;
+      const weight = Math.min((weights.get(key) ?? 0) + shareOf(endpoint), MAX_WEIGHT);
+      weights.set(key, weight);
+      records.set(key, new DnsRecord('SRV', this.#ttl, { priority: 1, weight, port, target: name }, address));
     }
     return [...records.values()];
   }

@@ -80,6 +80,7 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
   if (udpBytes !== undefined) {
     scratch.set(OPT, at);
     scratch[at + 5] = rcodes[rcode] >> 4;
+    scratch[at + 7] = query.ednsFlags;
     at += OPT.length;
   }
   const isAuthoritative = rcode === 'NOERROR' || rcode === 'NXDOMAIN';

@@ -1,7 +1,9 @@
 // All routes of the HTTP interface.
 
 import { addPageRoutes } from '../page/routes.js';
+import { withList } from '../readiness.js';
 import { reply } from './answer.js';
+import type { Call } from './call.js';
 import type { HttpDeps } from './deps.js';
 import { Dispatcher } from './dispatch.js';
 import { addConsulRoutes } from './interop/consul/routes.js';
@@ -39,9 +41,11 @@ export const table: readonly Route[] = [
 export function makeApp(deps: HttpDeps): Dispatcher {
   const { metrics } = deps;
   const app = new Dispatcher(deps);
-  for (const { method, path, run, query = {} } of table)
-    app.add(method, path, (call) => run(call, deps), query);
-  app.add('GET', '/eureka/apps', () => eurekaApps(deps));
+  for (const { method, path, run, query = {}, readsList } of table) {
+    const answer = (call: Call) => run(call, deps);
+    app.add(method, path, readsList ? (call) => withList(deps, () => answer(call)) : answer, query);
+  }
+  app.add('GET', '/eureka/apps', () => withList(deps, () => eurekaApps(deps)));
   addConsulRoutes(app.add, deps);
   app.add('GET', '/metrics', async () => reply(await metrics.text(), { 'Content-Type': metrics.type }));
   addPageRoutes(app.add);

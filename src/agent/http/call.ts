@@ -15,6 +15,8 @@ import type { Permits } from './watch/permits.js';
 /** One reason for all requests, because each new error costs a stack trace. */
 const GONE = new DisgoverError('CLOSED', 'the client has disconnected');
 
+const PROXY_HEADERS = ['x-forwarded-for', 'forwarded', 'x-real-ip', 'via'];
+
 export class Call<Query extends Parameters = Parameters> {
   readonly incoming: IncomingMessage;
   /** For streams, which are written piece by piece. */
@@ -56,9 +58,10 @@ export class Call<Query extends Parameters = Parameters> {
     return callerOf(this.incoming);
   }
 
-  /** The address that the request comes from. */
+  /** The address that the request comes from. A proxy's own address would give its clients the rights of its machine. */
   get client(): string | undefined {
-    return this.incoming.socket.remoteAddress;
+    const { headers, socket } = this.incoming;
+    return PROXY_HEADERS.some((name) => name in headers) ? 'behind a proxy' : socket.remoteAddress;
   }
 
   /** Checks the token's right to register this entity. @throws DisgoverError `ERR_FORBIDDEN`. */

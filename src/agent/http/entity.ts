@@ -13,9 +13,11 @@ export interface Entity {
   readonly check?: Check | undefined;
   readonly checks?: readonly Check[] | undefined;
   readonly standby?: boolean | undefined;
+  /** Whether the body is a contact as a read has shown it, to which the client has added neither a lease nor checks. */
+  readonly isSentBack: boolean;
 }
 
-const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'checks', 'standby'];
+export const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'checks', 'standby'];
 /** Words that are refused only here, since a node's arbiter may have such fields. */
 const OTHER_WORDS = [
   [/^(?:servi?ces?|serivce|servcie|sevr?ice|srevice)$/i, 'service'],
@@ -53,6 +55,7 @@ export function readEntity(body: Readonly<Record<string, unknown>>, id?: Contact
   return {
     contact: { ...contact, ...(ownId !== undefined && { id: ownId }) },
     standby,
+    isSentBack: transport !== undefined && [ttl, check, checks].every((one) => one === undefined),
     // The registry checks these.
     ttl: ttl as number | undefined,
     check: check as Check | undefined,

@@ -22,6 +22,8 @@ interface Operation<Query extends Parameters> {
   readonly summary: string;
   /** Schema of the parameter in the path. Default: an id for `:id`, otherwise a text. */
   readonly parameter?: Schema;
+  /** The response comes from the cluster's list, so an agent that does not know the list gives none. */
+  readonly readsList?: true;
   readonly query?: Query;
   /** Schema of the JSON body. Absent: the route reads no body. */
   readonly body?: Schema;

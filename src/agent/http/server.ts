@@ -51,7 +51,7 @@ export async function serveHttp(deps: AgentDeps, options: HttpOptions): Promise<
   const connections = new Connections(() => current, maxOpenFiles(), deps.maxSessions);
   const permits = new Permits(() => current, logRefusal);
   deps.metrics.gauge('watchers', 'Open requests that wait for changes.', () => permits.taken);
-  const broadcast = new Broadcast(deps.cluster, runtime);
+  const broadcast = new Broadcast(deps.cluster, runtime, () => deps.whyNotReady() === undefined);
   // Inherits from `parts` instead of copying it, because `state` is a getter.
   const app = makeApp(Object.assign(Object.create(deps) as AgentDeps, { broadcast, permits }));
   const { handle, recheck } = makeFront({

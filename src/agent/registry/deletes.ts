@@ -4,12 +4,15 @@ import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { isOfAgent } from '../../cluster/directory/row-state.js';
+import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
 import { hasEnded } from '../../cluster/members/state.js';
 import { type Contact, type ContactId, DisgoverError, type FindOptions } from '../../index.js';
+import type { Store } from '../store/store.js';
 import { addressedBy } from './clients.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';
+import { clientsOf, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { HOST_MS, isLiving, type Rivals } from './rivals.js';
 import type { WriteOrder } from './write-order.js';
@@ -24,6 +27,7 @@ export interface DeleteOptions extends WriteOptions {
 
 export interface DeletesDeps {
   readonly rows: AgentRows;
+  readonly store: Store;
   readonly records: Records;
   readonly order: WriteOrder;
   readonly rivals: Rivals;
@@ -73,19 +77,33 @@ export class Deletes {
       (other) => !isOfAgent(other.state) && (isListed(other) || other.status === 'failing'),
     );
     const tested = options.expect && rivals.current(id, record);
-    const standbys = record === undefined ? standbysToEnd(singles, listed, tested) : [];
+    const standbys = record === undefined ? standbysToEnd(singles, tested) : [];
     const ended = standbys.length > 0 ? standbys : singles.filter(isPrimary);
     if (record === undefined) {
       if (program) throw hostedByProgram(rivals.hostOf(program));
       const part = parts.find(isLiving) ?? parts[0];
       if (part) throw partHostedBy(rivals.hostOf(part));
+      const standby = singles.find((other) => other.state?.isStandby && isLiving(other));
+      if (ended.length === 0 && standby) throw standbyHostedBy(rivals.hostOf(standby));
       if (ended.length === 0) return undefined;
     }
     const tombstones = rivals.tombstonesFor(ended, record !== undefined);
     if (tombstones.length > 0) preconditions.checkAdmitted();
     else if (record === undefined) return undefined;
-    await records.apply(id, { type: 'delete', to }, tombstones);
+    await records.apply(id, { type: 'delete', to }, [...tombstones, ...this.#tombstoneOfName(record, ended)]);
     return ended;
+  }
+
+  /** For the latest of the deleted primaries. An agent that has never met another one leaves no tombstones. */
+  #tombstoneOfName(record: RegistrationRecord | undefined, ended: readonly Listing[]): readonly Tombstone[] {
+    const { rows, rivals, store, whyNotAdmitted } = this.#deps;
+    const primaries = [
+      ...(record && !record.isStandby && clientsOf(record).length === 1 ? [record] : []),
+      ...ended.filter(isPrimary).map(({ contact, state }) => ({ contact, stamp: state?.stamp ?? 0 })),
+    ];
+    const [latest] = primaries.sort((a, b) => b.stamp - a.stamp);
+    const isAlone = () => rows.members.size === 1 && store.peers().length === 0;
+    return latest === undefined || isAlone() || whyNotAdmitted() ? [] : rivals.tombstoneOfName(latest);
   }
 
   /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`, `ERR_CONTACT_NOT_FOUND`. */
@@ -110,19 +128,14 @@ export class Deletes {
 }
 
 /**
- * Chooses the standbys of other agents that a delete ends. Normally it ends only primaries, so that removing one
- * that has failed spares the standby that serves in its place.
+ * Chooses the standbys of other agents that a delete ends. A delete of a failed primary may be repeated, and must spare the standby
+ * that serves in its place. So a standby of a living agent ends only if a condition names it.
  * @param tested The contact on which the delete's condition was tested, if it has one.
  */
-function standbysToEnd(
-  rows: readonly Listing[],
-  listed: EncodedContact | undefined,
-  tested: EncodedContact | undefined,
-): readonly Listing[] {
+function standbysToEnd(rows: readonly Listing[], tested: EncodedContact | undefined): readonly Listing[] {
   const standbys = rows.filter(({ state }) => state?.isStandby);
   if (tested !== undefined) return standbys.filter(({ contact }) => tested.equals(contact));
-  if (listed === undefined) return standbys.length === rows.length ? standbys : [];
-  return rows.some(isPrimary) ? [] : standbys.filter(({ contact }) => listed.equals(contact));
+  return standbys.length === rows.length ? standbys.filter((row) => !isLiving(row)) : [];
 }
 
 function isPrimary({ state }: Listing): boolean {
@@ -147,6 +160,13 @@ function partHostedBy(host: string): DisgoverError {
   return new DisgoverError(
     'HOSTED_ELSEWHERE',
     `it is a set, and ${host} has a part that only it can delete: if that host has stopped, restart it or let the part expire`,
+  );
+}
+
+function standbyHostedBy(host: string): DisgoverError {
+  return new DisgoverError(
+    'HOSTED_ELSEWHERE',
+    `only a standby is left, which ${host} hosts: delete it there, or send its ETag in If-Match`,
   );
 }
 

@@ -20,7 +20,10 @@ export interface Instance {
 export interface InstancesDeps {
   readonly node: Pick<Disgover, 'id'>;
   readonly cluster: Cluster;
-  readonly registry: Pick<Registry, 'put' | 'record' | 'delete' | 'supersede' | 'unlisted' | 'rowsOf'>;
+  readonly registry: Pick<
+    Registry,
+    'put' | 'record' | 'delete' | 'supersede' | 'unlisted' | 'rowsOf' | 'lostRowOf'
+  >;
 }
 
 export class Instances {
@@ -49,15 +52,20 @@ export class Instances {
     }
   }
 
+  /** The entry that a write has to replace. Those of lost members are only for readers. */
   get(address: string): Instance | undefined {
     this.#catchUp();
-    return this.#newest(address);
+    return this.#newest(address, (id) => !this.#isLost(id));
   }
 
-  #newest(address: string): Instance | undefined {
+  #isLost(id: ContactId): boolean {
+    return this.#deps.registry.lostRowOf(id) !== undefined;
+  }
+
+  #newest(address: string, counts = (_id: ContactId) => true): Instance | undefined {
     let newest: Instance | undefined;
-    for (const entry of this.#entries.get(address)?.values() ?? [])
-      if (newest === undefined || isNewer(entry, newest)) newest = entry;
+    for (const [id, entry] of this.#entries.get(address) ?? [])
+      if ((newest === undefined || isNewer(entry, newest)) && counts(id)) newest = entry;
     return newest;
   }
 
@@ -70,7 +78,10 @@ export class Instances {
     const { registry, node } = this.#deps;
     const { address, app_name: service, last_update } = instance;
     const current = this.get(address);
-    const unlisted = (this.#unlisted.get(address) ?? []).flatMap((id) => registry.unlisted(id));
+    const lost = [...(this.#entries.get(address)?.keys() ?? [])].filter((id) => this.#isLost(id));
+    const unlisted = [...new Set([...(this.#unlisted.get(address) ?? []), ...lost])].flatMap((id) =>
+      registry.unlisted(id),
+    );
     const entryOf = ({ contact }: Listing) => instanceOf(contact.contact) ?? instance;
     for (const { app_name } of [instance, current ?? instance, ...unlisted.map(entryOf)]) authorize(app_name);
     if (current !== undefined && current.last_update >= last_update) return current;
@@ -164,10 +175,10 @@ export class Instances {
 
   /** Withdraws this agent's entries for an address that has a newer entry. */
   #withdrawOlder(address: string, entries: ReadonlyMap<ContactId, Instance>): void {
-    const newest = this.#newest(address) as Instance;
+    const newest = this.#newest(address, (id) => !this.#isLost(id));
     for (const [id, entry] of entries) {
       const isOwn = id === this.#idOf(entry);
-      if (isOwn && isNewer(newest, entry)) this.#deps.registry.supersede(id);
+      if (isOwn && newest && isNewer(newest, entry)) this.#deps.registry.supersede(id);
     }
   }
 }

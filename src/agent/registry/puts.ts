@@ -16,7 +16,7 @@ import {
   parseContactId,
   type Runtime,
 } from '../../index.js';
-import { type Check, checkCount, checkTtl, readChecks } from './check.js';
+import { type Check, checkCount, checkTtl, isSameProbe, readChecks } from './check.js';
 import { addressedBy, type Sharing } from './clients.js';
 import { hasConsulId } from './consul-id.js';
 import {
@@ -565,7 +565,7 @@ function hasSameTimers(
 ): boolean {
   const isKept = (check: Check) => {
     const kept = keptState(record, check);
-    return kept !== undefined && kept.check.ttl === check.ttl;
+    return kept !== undefined && (check.ttl ? kept.check.ttl === check.ttl : isSameProbe(kept.check, check));
   };
   return record.ttl === ttl && (record.checks?.length ?? 0) === checks.length && checks.every(isKept);
 }

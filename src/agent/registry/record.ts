@@ -265,8 +265,15 @@ export function describeHealth(health: Health | undefined): string {
 export function rowStateOf(record: RegistrationRecord, ofAgent?: Health): RowState {
   const { stamp, isStandby } = record;
   const health = healthOf(record, ofAgent);
-  if (record.maintenance) return { stamp, health, isStandby, isDrained: true };
-  return health || isStandby ? { stamp, health, isStandby } : { stamp };
+  const timers = hasTimers(record) && { hasTimers: true };
+  if (record.maintenance) return { stamp, health, isStandby, isDrained: true, ...timers };
+  if (health || isStandby) return { stamp, health, isStandby, ...timers };
+  return timers ? { stamp, hasTimers: true } : { stamp };
+}
+
+/** Whether the record has a lease or checks. */
+export function hasTimers(record: RegistrationRecord | undefined): boolean {
+  return record?.ttl !== undefined || Boolean(record?.checks?.length);
 }
 
 function put(

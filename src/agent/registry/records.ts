@@ -22,6 +22,7 @@ import {
   clientsOf,
   describeHealth,
   hasLapsed,
+  hasTimers,
   healthOf,
   maintenanceOf,
   type RecordEvent,
@@ -306,6 +307,7 @@ export class Records {
     const [formerChecks, checks] = [checksOf(before), checksOf(record)];
     if (checks !== formerChecks) this.#checkIndex.update(id, formerChecks, checks);
     const isSame =
+      hasTimers(record) === hasTimers(before) &&
       isSameHealth(this.healthOf(record), this.healthOf(before)) &&
       isSameHealth(record?.maintenance, before?.maintenance);
     const isSameRow = isSame && record?.contact === before?.contact && record?.stamp === before?.stamp;

@@ -24,6 +24,7 @@ import type { Check } from './check.js';
 import { meansOnlyTtlCheck } from './check-ids.js';
 import type { Report } from './check-state.js';
 import { addressedBy } from './clients.js';
+import { filledFields, type Given, nextVersion } from './contact-versions.js';
 import { type DeleteOptions, Deletes } from './deletes.js';
 import { firstHandle, isFirst, readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
@@ -34,7 +35,14 @@ import { CheckPolicy } from './probes/policy.js';
 import { Prober } from './probes/prober.js';
 import { type PutOptions, Puts, type Registered } from './puts.js';
 import { Reconciler } from './reconciler.js';
-import { checksWithout, clientsOf, type RecordEvent, type RegistrationRecord, stateOf } from './record.js';
+import {
+  checksWithout,
+  clientsOf,
+  hasTimers,
+  type RecordEvent,
+  type RegistrationRecord,
+  stateOf,
+} from './record.js';
 import { Records } from './records.js';
 import { restore } from './restore.js';
 import { HOST_MS, isLiving, Rivals } from './rivals.js';
@@ -60,6 +68,8 @@ export interface RegistryDeps {
   readonly checkNetworks?: readonly Cidr[];
   /** Why the agent is not admitted, if it is not. Only writes of clients call it. */
   readonly whyNotAdmitted: () => string | undefined;
+  /** Whether the control plane has decided against this agent. A guest may still be approved. */
+  readonly isDenied: () => boolean;
 }
 
 export class Registry implements RowListener {
@@ -216,13 +226,66 @@ export class Registry implements RowListener {
 
   /** When the listed registration of an id began, in Unix milliseconds. For library hosts, their start time. */
   registeredAt(id: ContactId): number {
-    const { directory, members } = this.#deps.rows;
+    const { directory, members, losses } = this.#deps.rows;
     const times = directory.listings(id).map(({ origin, state, status }) => {
       const host = members.get(origin);
-      if (status !== 'counts' || host === undefined) return 0;
+      if (host === undefined || (status !== 'counts' && !losses.isLost(origin))) return 0;
       return state === undefined ? startOf(host.contact) : state.stamp / MICROS_PER_MS;
     });
     return Math.max(0, ...times);
+  }
+
+  /** The row of the id at a lost member. What has become of it is not known. */
+  lostRowOf(id: ContactId): Listing | undefined {
+    const { losses } = this.#deps.rows;
+    return this.#rivals.all(id).find((row) => !isLiving(row) && losses.isLost(row.origin));
+  }
+
+  /** Whether the entity has a lease or checks, here or at its agent. A put to a set leaves those of other clients alone. */
+  hasTimers(id: ContactId): boolean {
+    const record = this.record(id);
+    if (record && !record.isStandby) return hasTimers(record) && !this.#parts.isShared(record);
+    return (
+      hasTimers(record) || this.#rivals.primariesOf(id).some((row) => isLiving(row) && row.state?.hasTimers)
+    );
+  }
+
+  /** The contacts that the id has, listed or not. */
+  versionsOf(id: ContactId): readonly Contact[] {
+    return [this.record(id) ?? [], this.#rivals.all(id)].flat().map(({ contact }) => contact.contact);
+  }
+
+  /** The fields that the arbiter would add to this contact. @throws as `node.register`. */
+  filledFields(contact: Given): readonly string[] {
+    return filledFields(contact, nextVersion(this.#deps.rows.host, contact));
+  }
+
+  /**
+   * Runs a write so that its condition, if it has one, holds in the whole cluster (see turns.ts).
+   * @throws as `Turns.run`.
+   */
+  inTurn<Options extends WriteOptions, Result>(
+    id: ContactId,
+    options: Options,
+    write: (options: Options) => Promise<Result>,
+  ): Promise<Result> {
+    const { expect } = options;
+    if (expect === undefined) return write(options);
+    return this.#deps.rows.turns.run(id, (checkTurn) =>
+      write({
+        ...options,
+        expect: (current: Contact | undefined, wholeSet?: Contact) => {
+          const lost = this.lostRowOf(id);
+          if (lost !== undefined && !this.#rivals.isPart(lost.contact))
+            throw new DisgoverError(
+              'NOT_READY',
+              `${this.#rivals.hostOf(lost)} hosts it, and cannot be reached, so the condition cannot be tested`,
+            );
+          checkTurn();
+          expect(current, wholeSet);
+        },
+      }),
+    );
   }
 
   /** The rows of a member, listed or not. */
@@ -236,6 +299,11 @@ export class Registry implements RowListener {
    * `ERR_BAD_TTL`, `ERR_BAD_CHECK`, `ERR_REVISION_CONFLICT`, `ERR_NOT_READY`.
    */
   async put(contact: ContactInput, options: PutOptions = {}): Promise<Registered> {
+    if (!options.isDeclared && this.#deps.isDenied())
+      throw new DisgoverError(
+        'NOT_READY',
+        'the control plane has refused this agent, so no member would list the entity',
+      );
     const reading =
       contact.id === undefined ? undefined : this.#withWholeSet(contact.id as ContactId, options);
     const registered = await this.#puts.put(contact, reading ? await reading : options);

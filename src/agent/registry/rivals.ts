@@ -12,13 +12,13 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson } from '../../base/wire/json.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Health } from '../../cluster/directory/row-state.js';
-import type { Tombstone } from '../../cluster/directory/tombstones.js';
+import { EVERY_ORIGIN, type Tombstone } from '../../cluster/directory/tombstones.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf, memberOf } from '../../cluster/member.js';
 import type { Member } from '../../cluster/members/member-list.js';
 import { hasEnded } from '../../cluster/members/state.js';
 import { type ContactId, type ContactInput, DisgoverError } from '../../index.js';
-import { consulId, REPORTED_FAILURE } from './consul-id.js';
+import { consulId, hasConsulId, REPORTED_FAILURE } from './consul-id.js';
 import type { RegistrationRecord } from './record.js';
 import { isMarked, markOf } from './repetitions.js';
 
@@ -78,13 +78,14 @@ export class Rivals {
     return (failing.find(({ state }) => !state?.isStandby) ?? failing[0])?.contact;
   }
 
-  isDeleted({ contact, stamp, isOfConsul }: RegistrationRecord): boolean {
+  isDeleted(record: RegistrationRecord): boolean {
+    const { contact, isOfConsul } = record;
     const { rules } = this.#rows;
     return this.#ownIds.some((origin) => {
       // A Consul service had another id under each key.
       const id =
         isOfConsul && origin !== this.#self ? consulId(origin, Object(contact.contact.data).id) : contact.id;
-      return rules.isDeleted(origin, contact, stamp, id);
+      return rules.isDeleted(origin, contact, record, id);
     });
   }
 
@@ -162,6 +163,27 @@ export class Rivals {
       if (isOfOtherKey && (!hasRecord || isLiving(listing))) this.#refuseOtherKey(listing);
       return tombstone ?? [];
     });
+  }
+
+  /**
+   * The tombstone that ends the primaries of all agents up to this one. An earlier one that this agent has not heard of would
+   * have lost to it, and must not take its place.
+   */
+  tombstoneOfName({
+    contact,
+    stamp,
+  }: {
+    readonly contact: EncodedContact;
+    readonly stamp: number;
+  }): readonly Tombstone[] {
+    const { rules, host } = this.#rows;
+    if (
+      this.isPart(contact) ||
+      hasConsulId(contact.contact, this.#self) ||
+      host.versions.kindOf(contact.contact) === 'grow-only'
+    )
+      return [];
+    return [rules.tombstoneFor(EVERY_ORIGIN, contact, stamp) ?? []].flat();
   }
 
   /** @throws DisgoverError `ERR_HOSTED_ELSEWHERE` if the id belongs to another key than the contact's. */

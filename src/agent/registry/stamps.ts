@@ -18,7 +18,7 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
-import type { Tombstone } from '../../cluster/directory/tombstones.js';
+import { EVERY_ORIGIN, type Tombstone } from '../../cluster/directory/tombstones.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import type { ContactId, Runtime } from '../../index.js';
 import type { Store } from '../store/store.js';
@@ -38,6 +38,7 @@ export interface StampsDeps {
 
 export class Stamps {
   readonly #deps: StampsDeps;
+  /** The origins whose tombstones end this agent's records. */
   readonly #ownIds: readonly string[];
   /** Gives different places to agents that write in the same millisecond. */
   readonly #offsetMicros: number;
@@ -49,7 +50,7 @@ export class Stamps {
   constructor(deps: StampsDeps) {
     const { rows, store, runtime } = deps;
     this.#deps = deps;
-    this.#ownIds = [rows.host.contact.id, ...store.nodeIds()];
+    this.#ownIds = [EVERY_ORIGIN, rows.host.contact.id, ...store.nodeIds()];
     this.#offsetMicros = ROOM_MICROS + Math.floor((MICROS_PER_MS - ROOM_MICROS) * randomFraction(runtime));
     this.#ofEarlierRuns = store.lastStamp();
   }

@@ -148,6 +148,23 @@ export class FileStore implements Store {
     });
   }
 
+  seeds(): readonly string[] {
+    const read = (query: string) => this.#database.prepare(query).raw().all().flat();
+    if (read("SELECT 1 FROM sqlite_master WHERE name = 'seeds'").length === 0) return [];
+    // As bytes, because libsql aborts the process when it reads a damaged text.
+    return read('SELECT CAST(seed AS BLOB) FROM seeds').map((bytes) =>
+      Buffer.from(bytes as ArrayBuffer).toString(),
+    );
+  }
+
+  /** The table is no step of the schema, so that 0.9.0 can still open the file. */
+  keepSeeds(seeds: readonly string[]): Promise<void> {
+    return this.#commits.write(() => {
+      this.#database.exec('CREATE TABLE IF NOT EXISTS seeds (seed TEXT NOT NULL); DELETE FROM seeds');
+      for (const seed of seeds) this.#database.prepare('INSERT INTO seeds VALUES (?)').run(seed);
+    });
+  }
+
   nodeIds(): readonly ContactId[] {
     return this.#database.prepare('SELECT id FROM node ORDER BY rowid').raw().all().flat() as ContactId[];
   }

@@ -19,6 +19,13 @@ import { migrate, transact } from './schema.js';
 export const FILE = 'disgover.db';
 /** Time to wait for the lock. An ending agent releases it within this time. */
 const BUSY_MS = 1_000;
+/**
+ * The lost data may have said that an instance, or the whole agent, must get no calls. Services register again by themselves,
+ * so an operator has to decide.
+ */
+const BEGIN_MAINTENANCE = `INSERT INTO maintenance
+  SELECT 'its database was damaged: check its registrations, then end the maintenance'
+  WHERE NOT EXISTS (SELECT 1 FROM maintenance)`;
 const DAMAGED: ReadonlySet<unknown> = new Set(['SQLITE_CORRUPT', 'SQLITE_NOTADB']);
 
 /**
@@ -37,13 +44,32 @@ export async function openDatabase(folder: string, runtime: Runtime, log: Logger
   for (const name of await readdir(folder).catch(() => []))
     if (name.startsWith(`${FILE}.damaged-`)) makePrivate(join(folder, name));
   const database = open(Sqlite, path, folder);
-  if (wasEmpty) warnOfLoss(log, `${quote(path)} was empty, so the agent starts without registrations`);
+  if (wasEmpty && database !== undefined) {
+    warnOfLoss(log, `${quote(path)} was empty, so the agent starts without registrations`);
+    database.exec(BEGIN_MAINTENANCE);
+  }
   const aside = `${path}.damaged-${Math.floor(wallClock(runtime))}`;
   if (database !== undefined) return withoutDamagedRows(database, folder, aside, runtime, log);
   for (const end of ['', '-wal']) if (existsSync(path + end)) await rename(path + end, aside + end);
   const message = `${quote(path)} was damaged: moved aside to ${quote(aside)}, and replaced by an empty file`;
   warnOfLoss(log, message);
-  return open(Sqlite, path, folder) as Database;
+  const empty = open(Sqlite, path, folder) as Database;
+  empty.exec(BEGIN_MAINTENANCE);
+  return empty;
+}
+
+/** Whether a running agent has the directory's database. */
+export async function isInUse(folder: string): Promise<boolean> {
+  const Sqlite = await loadSqlite();
+  const database = new Sqlite(join(folder, FILE));
+  try {
+    database.exec('PRAGMA locking_mode = EXCLUSIVE; SELECT 1 FROM sqlite_master');
+    return false;
+  } catch (error) {
+    return (error as { code?: unknown }).code === 'SQLITE_BUSY';
+  } finally {
+    closeDatabase(database);
+  }
 }
 
 function warnOfLoss(log: Logger, message: string): void {
@@ -64,7 +90,9 @@ async function withoutDamagedRows(
     // Closing a second descriptor of the file would release its lock, so SQLite makes the copy.
     makeDatabasePrivate(aside);
     database.prepare('VACUUM INTO ?').run(aside);
-    transact(database, () => database.exec(rows.map(({ repair }) => repair).join(';')));
+    const repairs = rows.map(({ repair }) => repair);
+    if (rows.some(({ table }) => table === 'registrations')) repairs.push(BEGIN_MAINTENANCE);
+    transact(database, () => database.exec(repairs.join(';')));
     const tables = [...new Set(rows.map(({ table }) => table))].join(', ');
     const message = `${rows.length} damaged rows were dropped from ${tables}: ${quote(aside)} has them`;
     warnOfLoss(log, message);

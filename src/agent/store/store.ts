@@ -51,6 +51,9 @@ export interface Store {
   /** The members that the agent knew before its restart, the living ones first. */
   peers(): readonly Contact[];
   keepPeers(peers: readonly Contact[]): Promise<void>;
+  /** The addresses and the names of sources through which the agent has joined those members. */
+  seeds(): readonly string[];
+  keepSeeds(seeds: readonly string[]): Promise<void>;
   /** The node ids that the agent has had most recently, the newest last. */
   nodeIds(): readonly ContactId[];
   keepNodeId(id: ContactId): Promise<void>;
@@ -75,6 +78,8 @@ export const noStore: Store = Object.freeze({
   directory: () => undefined,
   peers: () => [],
   keepPeers: async () => {},
+  seeds: () => [],
+  keepSeeds: async () => {},
   nodeIds: () => [],
   keepNodeId: async () => {},
   maintenance: () => undefined,

@@ -163,7 +163,7 @@ function reloader(
     await log.setLevel(after.settings['log.level']);
     const needsRestart = changesForLater(first, after);
     const expiring = warningsOf(agent).filter(({ kind }) => kind === 'certificate');
-    const notes = [...after.notes, ...expiring.map(({ message }) => message)];
+    const notes = [...new Set([...after.notes, ...expiring.map(({ message }) => message)])];
     for (const note of notes) log.warn(note);
     if (needsRestart.length > 0) log.warn(`these changes need a restart: ${needsRestart.join(', ')}`);
     log.info('the configuration was reloaded');

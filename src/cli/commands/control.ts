@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { DisgoverError, quote } from '../../base/errors.js';
-import type { Control, Member } from '../../client/index.js';
+import type { AgentClient, Control, Member } from '../../client/index.js';
 import { withoutPassword } from '../../control/backends/store-url.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
@@ -16,6 +16,11 @@ const NOTES = `
 approve, deny, remove and epoch need an agent that is a controller: name it with
 --agent. If it has tokens, they also need a token with the scope admin.
 `;
+
+const UNCONFIRMED =
+  'no other member has confirmed this, and each admits the node until it reaches a controller';
+
+type Decided = Awaited<ReturnType<AgentClient['deny']>>;
 
 export function define(control: Command, context: Context): void {
   const { output } = context;
@@ -41,9 +46,10 @@ export function define(control: Command, context: Context): void {
     ).action(async (given: string, _flags: AgentFlags, command: Command) => {
       // `control` and its subcommand both accept these flags.
       const flags = command.optsWithGlobals<AgentFlags>();
-      const answer = await askOnlyAgent(flags, context, (agent, call) => agent[name](given, call));
+      const answer = await askOnlyAgent<Decided>(flags, context, (agent, call) => agent[name](given, call));
       output.result(answer, () => [
         printable(`${done} ${given}${answer.node === given ? '' : `, ${answer.node}`}`),
+        ...(answer.isConfirmed === false ? [UNCONFIRMED] : []),
       ]);
     });
   decides('approve', 'admit a node, whether it is waiting or joins later', 'approved');

@@ -6,7 +6,7 @@ import { idOfName } from '../../base/id/name.js';
 import type { AgentClient, Entry } from '../../client/index.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
-import { checkReady, namedAtAgent } from '../../resolve/at-agent.js';
+import { namedAtAgent } from '../../resolve/at-agent.js';
 import { type Endpoint, targetOf, whyNoEndpoint } from '../../resolve/endpoint.js';
 import { contactsNamed, endpointsOf, otherCase } from '../../resolve/endpoints.js';
 import type { Context } from '../context.js';
@@ -15,7 +15,7 @@ import { linesOf, printChanges, type Table } from '../output/cluster-table.js';
 import { idText } from '../output/contact-text.js';
 import { NegativeAnswer } from '../output/failure.js';
 import { failingText, healthAtAgent, unlessRefused } from '../output/miss.js';
-import { type AskFlags, addAskFlags, ask, askAgent, asksNetwork } from '../requests/question.js';
+import { type AskFlags, addAskFlags, ask } from '../requests/question.js';
 import type { Call } from '../requests/temporary-node.js';
 
 interface Flags extends AskFlags {
@@ -49,10 +49,7 @@ export function define(command: Command, context: Context): void {
       items: (state) => rowsOf(namedIn(state.entries(undefined), name)),
       cells: (row) => [endpointText(row), String(row.weight), idText(row.id)],
     };
-    if (watch) {
-      if (!asksNetwork(flags)) await askAgent(flags, context, checkReady);
-      return printChanges(flags, context, table);
-    }
+    if (watch) return printChanges(flags, context, table);
     const named = await ask<Named>(flags, context, {
       agent: (agent, call) => atAgent(agent, name, call),
       network: (node, call) => inNetwork(node, name, call),
@@ -80,7 +77,6 @@ function namedIn(list: readonly Contact[], name: string): readonly Contact[] {
 }
 
 async function atAgent(agent: AgentClient, name: string, call: Call): Promise<Named> {
-  await checkReady(agent, call);
   const contacts = await namedAtAgent(agent, name, call);
   const id = idOfName(name);
   if (contacts.length > 0 || id === undefined) return { contacts };

@@ -1,5 +1,6 @@
 // Reads what all cells of a sweep share: the latency matrix, the arbiter, and the program itself.
 
+import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { ArbiterNotInstalled, fileOfArbiter } from '../../agent/config/arbiter-file.js';
 import { isBuiltInArbiter } from '../../agent/config/arbiter-name.js';
@@ -24,6 +25,11 @@ export async function readLatency({ latency, latencyUnit }: InputFlags) {
     if (latencyUnit) throw new DisgoverError('BAD_OPTION', '--latency-unit needs --latency');
     return { latency, warnings: [] };
   }
+  if (/^[\d.]+\s*m?s?$/.test(latency) && !existsSync(latency))
+    throw new DisgoverError(
+      'BAD_OPTION',
+      `--latency takes a CSV file of round trips between sites, got ${quote(latency)}. The results count round trips, so they hold for any speed of the network`,
+    );
   const saved = await readFileBytes(latency, 'FILE_UNREADABLE', MAX_MATRIX_BYTES);
   return parseMatrix(saved, `--latency ${quote(latency)}`, latencyUnit);
 }

@@ -183,6 +183,9 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
   const terms = [
     ['found', "a reply had the target's contact, or the asker had it; the costs are those of these lookups"],
     ['hops', 'the depth of that reply: 1 from a node that the asker knew, 0 if no reply was needed'],
+    ['requests', 'the FIND-NODE requests that the asker had sent by then'],
+    has('mode', 'engine') && ['dials', 'the connections that the asker had opened for them'],
+    ['table', "the nodes in the asker's routing table"],
     ['round trips', `the time until then, divided by the network's median round trip${unit}`],
     dimensionsOf(results).includes('rounds') && [
       'rounds',

@@ -43,10 +43,9 @@ export async function printList<Item extends WithId>(
   const { health } = listing;
   const ask = async (agent: AgentClient, call: Call) => {
     const items = await listing.ask(agent, call);
-    // The agent may not know the list yet. A second process with the same key gets no updates.
+    // An agent without the list still gives its members. A second process with the same key gets no updates of them.
     const state = await agent.health(call).catch(() => undefined);
-    const isDoubtful = items.length === 0 || state?.twin?.isFirst === false;
-    if (state?.status === 'waiting' && isDoubtful) output.notice(`${state.message}`);
+    if (state?.status === 'waiting') output.notice(`${state.message}`);
     return items;
   };
   const items = asksNetwork(flags)

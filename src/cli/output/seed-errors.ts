@@ -32,8 +32,7 @@ export function seedErrorLogger(
 ): Logger {
   const warn: Logger['warn'] = (fields, message) => {
     const { seed, source, code = '', detail, state } = fields as Fields;
-    if (seed !== undefined)
-      onSeedError({ seed, code: code.slice('ERR_'.length) as FaultCode, message: detail ?? '' });
+    if (seed !== undefined) onSeedError({ seed, code: code as FaultCode, message: detail ?? '' });
     else if (source !== undefined) onSourceError(source, detail ?? '');
     // Changes of state are also reported by events.
     else if (state === undefined) onWarning(detail === undefined ? message : `${code}: ${detail}`, code);

@@ -48,7 +48,7 @@ export interface AdmissionsDeps {
   /** As `Runs.graceEndOf`. */
   readonly graceEndOf: (member: Member) => number | undefined;
   readonly publish: (batch: Omit<Batch, 'origin'>) => void;
-  readonly spread: () => Promise<void>;
+  readonly spread: () => Promise<boolean>;
   /** Changes fields of this node's contact. */
   readonly describe: (fields: object) => void;
   /** Whether any seed has answered, even with a refusal. */

@@ -51,8 +51,8 @@ export interface AuthorityHost {
   whyOutside?(): string | undefined;
   /** Publishes rows of decisions to all members. All controllers publish the same rows. */
   publish(batch: Omit<Batch, 'origin'>): void;
-  /** Resolves when the connected members have what was published, or after a second. */
-  spread?(): Promise<void>;
+  /** Resolves when the connected members have what was published, or after a second: to false if none has confirmed it. */
+  spread?(): Promise<boolean>;
   /** Tells all members the state of the control plane. `undefined`: this node's controller is not in use. */
   report(health: ControlHealth | undefined, cause?: string): void;
 }

@@ -30,7 +30,7 @@ export interface Listing {
 export interface MergeRules {
   /** Decides between two contacts of the same id. */
   readonly arbitrate: (incumbent: EncodedContact, candidate: EncodedContact) => EncodedContact;
-  readonly isDeleted?: (origin: ContactId, contact: EncodedContact, stamp: number) => boolean;
+  readonly isDeleted?: (origin: ContactId, contact: EncodedContact, state: RowState) => boolean;
   /** `known`: the admitted row of the id that arrived first. */
   readonly isAdmitted?: (
     origin: ContactId,
@@ -95,7 +95,7 @@ export class MergedContacts {
       const { contact, state } = rows.get(id) ?? {};
       if (contact === undefined) continue;
       let status: Listing['status'] = isFailing(state?.health) ? 'failing' : 'counts';
-      if (state !== undefined && isDeleted?.(origin, contact, state.stamp)) status = 'deleted';
+      if (state !== undefined && isDeleted?.(origin, contact, state)) status = 'deleted';
       else if (isHidden) status = 'hidden';
       else if (isAdmitted?.(origin, contact, first) === false) status = 'refused';
       else first ??= contact;

@@ -27,6 +27,8 @@ export interface RowState {
   readonly isStandby?: boolean | undefined;
   /** The entry itself was put into maintenance, whether or not its whole agent was. Absent in rows that 0.3.0 has stored. */
   readonly isDrained?: boolean | undefined;
+  /** The entry has a lease or checks, which only its agent knows. Absent in rows that have passed an agent of 0.9.0. */
+  readonly hasTimers?: boolean | undefined;
 }
 
 /** The stamp of a program's failing row. No tombstone is made for it, because only its program can end it. */

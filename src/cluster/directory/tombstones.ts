@@ -2,7 +2,7 @@
 
 import { sha256 } from '#platform';
 import { utf8 } from '../../base/id/bytes.js';
-import type { ContactId } from '../../base/id/contact-id.js';
+import { type ContactId, idOf } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { clusterLimits } from '../limits.js';
 import { firstIndex } from './first-index.js';
@@ -17,6 +17,9 @@ export interface Tombstone {
   /** In signed groups: a contact with the id `hashOf(tombstone)`, signed by the owner of the row. */
   readonly proof?: EncodedContact;
 }
+
+/** The origin of a tombstone that ends the primaries of all agents. No node has this id. */
+export const EVERY_ORIGIN: ContactId = idOf('every origin');
 
 /** The tombstones are spread over this many buckets (`groups`). Members compare one hash for each bucket. */
 export const GROUPS = 256;

@@ -163,6 +163,12 @@ export class AntiEntropy {
     return comparison;
   }
 
+  /** Resolves to whether this node has got all that the member had at the call. A comparison under way may have missed some. */
+  async compareAnew(contact: EncodedContact): Promise<boolean> {
+    await this.#underWay.get(contact.id);
+    return (await this.with(contact)) !== undefined;
+  }
+
   /** Like `with`, but also waits until the other member has received its missing rows, and counts them. */
   async compareFully(contact: EncodedContact): Promise<Compared | undefined> {
     const { id } = contact;

@@ -9,6 +9,7 @@ import type { Members } from '../members/members.js';
 import type { Twins } from '../twins/twins.js';
 import type { AntiEntropy } from './anti-entropy.js';
 import type { SessionNetwork } from './member-network.js';
+import type { Turns } from './turns.js';
 import type { UpdateOffers } from './update-offers.js';
 
 /** `Exchange` is this object. Some fields are set only after the outbox is created, so read them when they are needed. */
@@ -24,5 +25,6 @@ export interface GossipDeps {
   readonly members: Members;
   readonly antiEntropy: AntiEntropy;
   readonly offers: UpdateOffers;
+  readonly turns: Turns;
   readonly twins: Twins;
 }

@@ -29,6 +29,7 @@ import { Meetings } from './meetings.js';
 import { SessionNetwork } from './member-network.js';
 import { Outbox } from './outbox.js';
 import { Responder, type ResponderOptions } from './responder.js';
+import { GIVES_TURNS, Turns } from './turns.js';
 import { TAKES_OFFERS, UpdateOffers } from './update-offers.js';
 
 /** How long a leaving member tries to hand its last rows to another one. */
@@ -67,6 +68,7 @@ export class Exchange implements Extension {
   readonly members: Members;
   readonly antiEntropy: AntiEntropy;
   readonly twins: Twins;
+  readonly turns: Turns;
   readonly network: SessionNetwork;
   /**
    * How long the others keep the rows after `leave`. Default: the rest of the grace period that this member
@@ -103,6 +105,7 @@ export class Exchange implements Extension {
     this.#meetings = this.#createMeetings();
     this.inbox = new Inbox(this);
     this.twins = this.#createTwins();
+    this.turns = new Turns(this);
     this.#responder = new Responder(this, deps);
   }
 
@@ -248,16 +251,33 @@ export class Exchange implements Extension {
     await this.stop();
   }
 
-  /** Sends the news now, so that it outlives this process. Gives up on the members that do not respond in time. */
-  async spread(): Promise<void> {
+  /**
+   * Sends the news now, so that it outlives this process. Gives up on the members that do not respond in time. Resolves to
+   * false if there are other members, and none has confirmed it.
+   */
+  async spread(): Promise<boolean> {
     const late = new AbortScope();
-    await Promise.race([this.#notifyPeers(), sleep(this.host.runtime, SPREAD_MS, late)]);
+    let isConfirmed = false;
+    const notify = async (peer: Contact) => {
+      await this.outbox.send(peer.id);
+      // An earlier message may have taken the news along. A response to a later one confirms that, too.
+      await this.host.ask(peer, undefined);
+      isConfirmed = true;
+    };
+    const notified = Promise.allSettled(this.#livingPeers().map(notify));
+    await Promise.race([notified, sleep(this.host.runtime, SPREAD_MS, late)]);
     late.abort(undefined);
+    const isOther = ({ contact: { id }, state }: Member) =>
+      id !== this.#deps.contact.id && state !== 'left' && this.gate.isAdmitted(id);
+    return isConfirmed || ![...this.members.list].some(isOther);
+  }
+
+  #livingPeers(): readonly Contact[] {
+    return this.host.peers().filter(({ id }) => this.#isLiving(id));
   }
 
   #notifyPeers(): Promise<unknown> {
-    const notified = this.host.peers().filter(({ id }) => this.#isLiving(id));
-    return Promise.all(notified.map((peer) => this.outbox.send(peer.id)));
+    return Promise.all(this.#livingPeers().map((peer) => this.outbox.send(peer.id)));
   }
 
   /** Hands over an agent's last rows and tombstones, which may not fit into its last message. */
@@ -312,6 +332,7 @@ export class Exchange implements Extension {
     const contact = EncodedContact.from({
       ...this.#deps.contact.contact,
       ...TAKES_OFFERS,
+      ...(this.#deps.hasStates && !this.isQuiet && GIVES_TURNS),
       run: Math.floor(wallClock(runtime)) * 1_000,
       states: this.#deps.hasStates || undefined,
     });

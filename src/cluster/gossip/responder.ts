@@ -10,6 +10,9 @@ import type { GossipDeps } from './deps.js';
 import type { Inbox } from './inbox.js';
 import { companyOf, type Ties } from './recall.js';
 
+/** The questions that a reader may not ask. */
+const OF_MEMBERS: ReadonlySet<Item['type']> = new Set(['ask', 'probe', 'wantTurn', 'endTurn']);
+
 export interface ResponderDeps extends GossipDeps {
   readonly inbox: Inbox;
   isKnown(id: ContactId): boolean;
@@ -63,7 +66,7 @@ export class Responder {
   #mayRead(peer: ContactId, items: readonly Item[]): boolean {
     const { host, gate } = this.#deps;
     if (!gate.isGuest(peer)) return true;
-    if (!gate.isReader(peer) || items.some(({ type }) => type === 'ask' || type === 'probe')) return false;
+    if (!gate.isReader(peer) || items.some(({ type }) => OF_MEMBERS.has(type))) return false;
     if (!items.some((item) => item.type === 'update' && item.update.contact.id === peer)) return true;
     gate.onJoining(peer);
     host.judge();
@@ -71,11 +74,13 @@ export class Responder {
   }
 
   #answer(peer: ContactId, item: Item): readonly (Item | Promise<Item>)[] {
-    const { antiEntropy, offers } = this.#deps;
+    const { antiEntropy, offers, turns } = this.#deps;
     if (item.type === 'ask') {
       const answer = this.#options.answer(item.contact);
       return answer === undefined ? [] : [answer.then((contact) => ({ type: 'answer', contact }))];
     }
+    if (item.type === 'wantTurn' || item.type === 'endTurn')
+      return [turns.answer(peer, item).then((number) => ({ type: 'turn', number }))];
     if (item.type === 'wantUpdates') return offers.answer(item.fingerprints);
     return item.type === 'probe' ? [this.#probe(item.id)] : antiEntropy.answer(peer, item);
   }

@@ -7,6 +7,8 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Directory } from '../directory/directory.js';
 import type { Listing } from '../directory/merged-contacts.js';
+import type { Turns } from '../gossip/turns.js';
+import type { Losses } from '../list/losses.js';
 import type { RowRules } from '../list/row-rules.js';
 import type { MemberList } from '../members/member-list.js';
 import type { OwnRows } from './own-rows.js';
@@ -14,12 +16,14 @@ import type { OwnRows } from './own-rows.js';
 export interface AgentRows {
   readonly host: NodeExtensionHost;
   readonly directory: Pick<Directory, 'find' | 'isMerge' | 'listings' | 'origin'>;
-  readonly members: Pick<MemberList, 'get' | 'living' | typeof Symbol.iterator>;
+  readonly members: Pick<MemberList, 'get' | 'living' | 'size' | typeof Symbol.iterator>;
   readonly own: Pick<OwnRows, 'draft' | 'set'>;
   readonly rules: Pick<
     RowRules,
     'isSigned' | 'ruleOf' | 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'
   >;
+  readonly losses: Pick<Losses, 'members' | 'isLost'>;
+  readonly turns: Pick<Turns, 'run'>;
   /** Changes fields of this member's contact. */
   readonly describe: (
     fields:

@@ -22,6 +22,7 @@ import { type ClusterChange, type ClusterNews, replaced } from './changes.js';
 import { Feed, Reader, type ReadOptions } from './feed.js';
 import { graceOf } from './graces.js';
 import { HealthList } from './health-list.js';
+import { Losses, type LossesDeps } from './losses.js';
 import { RowRules } from './row-rules.js';
 import { Runs } from './runs.js';
 import type { ServiceList } from './service-list.js';
@@ -56,11 +57,13 @@ export interface ClusterListDeps {
   readonly host: () => NodeExtensionHost;
   readonly known: () => Pick<MemberList, 'get' | 'living' | typeof Symbol.iterator>;
   readonly findSet: FindSet;
+  /** Given by an agent, which keeps the instances of lost members. */
+  readonly members?: LossesDeps['members'] | undefined;
   readonly store?: DirectoryStore | undefined;
   /** The control plane has made a decision. `ended`: nodes that are no longer members. */
   readonly onDecided?: (ended: readonly ContactId[]) => void;
   /** Gets the changes of contacts and of their health, once they are in the feed. */
-  readonly services?: Pick<ServiceList, 'change' | 'touch'>;
+  readonly services?: Pick<ServiceList, 'change' | 'touch' | 'get'>;
   /** A row of the id has changed, whether or not readers see it. */
   readonly onListings?: (id: ContactId, listings: readonly Listing[]) => void;
   readonly onTombstone?: (id: ContactId) => void;
@@ -74,6 +77,7 @@ export class ClusterList {
   readonly rules: RowRules;
   readonly runs: Runs;
   readonly sets: WholeSets;
+  readonly losses: Losses | undefined;
   readonly health = new HealthList();
   readonly decisions = new Decisions(
     () => this.#deps.host().runtime.now(),
@@ -94,23 +98,37 @@ export class ClusterList {
       now: () => deps.host().runtime.now(),
       arbitrate: (a, b) => EncodedContact.from(deps.host().arbitrate(a.contact, b.contact)),
       isHidden: (origin) => this.runs.isHidden(origin),
-      isDeleted: (origin, contact, stamp) => this.rules.isDeleted(origin, contact, stamp),
+      isDeleted: (origin, contact, state) => this.rules.isDeleted(origin, contact, state),
       isAdmitted: (origin, contact, known) => this.rules.isAdmitted(origin, contact, known),
       onApplied: (origin) => this.runs.onRows(origin),
       onRows: (rows) => {
         for (const { id } of rows) this.#onListings(id);
+        this.losses?.review();
       },
-      onChange: (changes) => this.#onRows(changes),
+      onChange: (changes) => this.#onRows(this.losses?.forReaders(changes) ?? changes),
       onDecided: (rows) => this.#onDecided(rows),
       ...(deps.store && { store: deps.store }),
     });
     const { directory } = this;
     const { host, known, onTombstone = () => {} } = deps;
+    const isAdmitted = (id: ContactId) =>
+      this.decisions.system === undefined || this.decisions.admitted(id) !== undefined;
+    this.losses =
+      deps.members &&
+      new Losses({
+        host,
+        members: deps.members,
+        directory,
+        isAdmitted,
+        isSet: (contact) => host().isPart(contact.contact) || this.sets.get(contact.id) !== undefined,
+        idsOf: (service) => this.#idsOf(service),
+        onChange: (changes) => this.#onRows(changes),
+      });
     this.runs = new Runs({
       host,
       known,
       directory,
-      isAdmitted: (id) => this.decisions.system === undefined || this.decisions.admitted(id) !== undefined,
+      isAdmitted,
       onGrace: (member) => this.#emit({ type: 'member', member: this.#shown(member) }),
     });
     this.sets = new WholeSets({
@@ -139,6 +157,7 @@ export class ClusterList {
     this.#feed.end();
     this.runs.stop();
     this.sets.stop();
+    this.losses?.stop();
     this.rules.stop();
   }
 
@@ -161,25 +180,52 @@ export class ClusterList {
   }
 
   get size(): number {
-    return this.directory.visible.size + this.sets.unlisted.size;
+    return this.directory.visible.size + this.sets.unlisted.size + (this.losses?.shown.size ?? 0);
+  }
+
+  /** The ids that readers see although no row of the directory counts for them. */
+  #unlistedIds(): ContactId[] {
+    return [...this.sets.unlisted, ...(this.losses?.shown.keys() ?? [])];
+  }
+
+  #get(id: ContactId): EncodedContact | undefined {
+    return this.sets.get(id) ?? this.#listed(id);
+  }
+
+  #listed(id: ContactId): EncodedContact | undefined {
+    return this.directory.find(id) ?? this.losses?.shown.get(id)?.contact;
   }
 
   *#all(): Generator<EncodedContact> {
     for (const listed of this.directory.visible.all()) yield this.sets.get(listed.id) ?? listed;
-    for (const id of this.sets.unlisted) yield this.sets.get(id) as EncodedContact;
+    yield* this.#contactsOf(this.#unlistedIds());
   }
 
   /** The contacts with ids after `after`, sorted by id. */
   *#inOrder(after: string): Generator<EncodedContact> {
-    const { sets } = this;
-    const unlisted = [...sets.unlisted].filter((id) => id > after).sort();
+    const unlisted = this.#unlistedIds()
+      .filter((id) => id > after)
+      .sort();
     let next = 0;
     for (const listed of this.directory.visible.inOrder(after)) {
       while (next < unlisted.length && (unlisted[next] as ContactId) < listed.id)
-        yield sets.get(unlisted[next++] as ContactId) as EncodedContact;
-      yield sets.get(listed.id) ?? listed;
+        yield this.#get(unlisted[next++] as ContactId) as EncodedContact;
+      yield this.sets.get(listed.id) ?? listed;
     }
-    for (const id of unlisted.slice(next)) yield sets.get(id) as EncodedContact;
+    yield* this.#contactsOf(unlisted.slice(next));
+  }
+
+  /** A reader may pause between two contacts, and one may end meanwhile. */
+  *#contactsOf(ids: readonly ContactId[]): Generator<EncodedContact> {
+    for (const id of ids) {
+      const contact = this.#get(id);
+      if (contact !== undefined) yield contact;
+    }
+  }
+
+  *#idsOf(service: string): Generator<ContactId> {
+    for (const { id } of this.#deps.services?.get(service).instances ?? []) yield id;
+    yield* this.health.idsOf(service);
   }
 
   *eachAsJson(where?: (contact: Contact) => boolean): Generator<string> {
@@ -191,17 +237,17 @@ export class ClusterList {
   }
 
   get(id: ContactId): Contact | undefined {
-    return (this.sets.get(id) ?? this.directory.find(id))?.contact;
+    return this.#get(id)?.contact;
   }
 
   listedParts(id: ContactId): Contact | undefined {
-    return this.directory.find(id)?.contact;
+    return this.#listed(id)?.contact;
   }
 
   /** The living members whose rows make up the listed contact. Rows that have lost to it are left out. */
   hosts(id: ContactId): readonly ContactId[] {
     const listed = this.directory.find(id);
-    if (listed === undefined) return [];
+    if (listed === undefined) return [this.losses?.shown.get(id)?.origin ?? []].flat();
     const counting = this.directory.listings(id).filter(({ status }) => status === 'counts');
     const isMerge = this.directory.isMerge(listed);
     const hasPart = ({ contact }: Listing) =>
@@ -211,7 +257,7 @@ export class ClusterList {
 
   /** The arbiter's choice among all rows of an id, also those that do not count. */
   latest(id: ContactId): Contact | undefined {
-    let latest = this.listedParts(id);
+    let latest = this.directory.find(id)?.contact;
     for (const { status, contact } of this.directory.listings(id))
       if (status !== 'counts' && status !== 'refused')
         latest = latest ? this.#deps.host().arbitrate(latest, contact.contact) : contact.contact;
@@ -294,8 +340,10 @@ export class ClusterList {
     if (member === undefined) this.#emit({ type: 'forgotten', member: this.#shown(before as KnownMember) });
     else if (before?.state !== member.state || !before.contact.equals(member.contact))
       this.#emit({ type: 'member', member: this.#shown(member) });
+    this.losses?.onMember(member, before);
     if (member === undefined) this.runs.onForgotten(contact.id);
     else this.runs.onMember(member, before);
+    this.losses?.review();
   }
 
   #onListings(id: ContactId): void {
@@ -309,6 +357,8 @@ export class ClusterList {
         if (typeof service === 'string') this.#deps.services?.touch(service, change.number);
     }
     this.sets.onListings(id);
+    this.losses?.touch(before?.service);
+    this.losses?.onListings(id, listings);
     this.#deps.onListings?.(id, listings);
   }
 
@@ -320,6 +370,7 @@ export class ClusterList {
       if (member?.state === 'left') this.#emit({ type: 'member', member: memberOf(member) });
     }
     this.runs.onDecided();
+    this.losses?.review();
     const orders = this.orders.take(rows, cluster === this.decisions.system?.cluster);
     for (const order of orders.changed) this.#emit({ type: 'order', order });
     for (const name of orders.ended) this.#emit({ type: 'disbanded', name });

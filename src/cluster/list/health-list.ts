@@ -19,6 +19,10 @@ export class HealthList {
     return contact && state?.health && { contact: contact.contact, health: state.health };
   }
 
+  *idsOf(service: string): Generator<ContactId> {
+    for (const [id, { contact }] of this.#entries) if (contact.contact.service === service) yield id;
+  }
+
   /** Sorted by id. */
   all(): readonly Unhealthy[] {
     return [...this.#entries.keys()].sort().flatMap((id) => this.get(id) ?? []);

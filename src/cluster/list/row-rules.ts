@@ -8,7 +8,8 @@ import { type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { hashOf, ownerOf, type Tombstone, Tombstones } from '../directory/tombstones.js';
+import { PROGRAM_STAMP, type RowState } from '../directory/row-state.js';
+import { EVERY_ORIGIN, hashOf, ownerOf, type Tombstone, Tombstones } from '../directory/tombstones.js';
 
 const RETRY_MS = 250;
 
@@ -57,9 +58,17 @@ export class RowRules {
    * Whether a tombstone covers the row. A tombstone of another origin does so if the stamps are equal,
    * because an agent keeps its stamps when it gets a new key.
    */
-  isDeleted(origin: ContactId, contact: EncodedContact, stamp: number, id = contact.id): boolean {
+  isDeleted(
+    origin: ContactId,
+    contact: EncodedContact,
+    { stamp, isStandby }: Pick<RowState, 'stamp' | 'isStandby'>,
+    id = contact.id,
+  ): boolean {
     return this.tombstones.of(id).some((tombstone) => {
-      const isCovered = tombstone.origin === origin ? tombstone.stamp >= stamp : tombstone.stamp === stamp;
+      const isOfAll = tombstone.origin === EVERY_ORIGIN;
+      if (isOfAll && (isStandby || stamp === PROGRAM_STAMP)) return false;
+      const isCovered =
+        isOfAll || tombstone.origin === origin ? tombstone.stamp >= stamp : tombstone.stamp === stamp;
       return isCovered && ownerOf(tombstone) === this.ownerOf(contact);
     });
   }

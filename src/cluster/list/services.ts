@@ -8,7 +8,7 @@ import {
   type RegisterOptions,
   type WriteOptions,
 } from '../../base/call-options.js';
-import type { Contact, ContactInput } from '../../base/contracts/contact.js';
+import type { Contact, ContactInput, ContactWithData } from '../../base/contracts/contact.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote, shown } from '../../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput, idOf } from '../../base/id/contact-id.js';
@@ -35,7 +35,7 @@ export function service<Data>(name: string): ServiceName<Data> {
 }
 
 /** An instance is an entity, hosted by one member. */
-export interface ServiceInstance<Data = unknown> extends Contact<Data> {
+export interface ServiceInstance<Data = unknown> extends ContactWithData<Data> {
   readonly service: string;
 }
 

@@ -56,6 +56,8 @@ export class Members {
   readonly #suspicions: Suspicions;
   readonly #order: ProbeOrder;
   readonly #prober: Prober;
+  /** The suspect and dead members whose addresses have refused a connection. Bounded by the members. */
+  readonly #refusing = new Set<ContactId>();
   #contestedAt = Number.NEGATIVE_INFINITY;
   #newUntil = Number.POSITIVE_INFINITY;
 
@@ -189,6 +191,11 @@ export class Members {
     return this.#health.score >= CUT_OFF_SCORE;
   }
 
+  /** Whether the member's process has ended for certain, as far as this node has seen. */
+  isRefusing(id: ContactId): boolean {
+    return this.#refusing.has(id);
+  }
+
   get hasNews(): boolean {
     return !this.#news.isEmpty;
   }
@@ -270,6 +277,7 @@ export class Members {
     const member = this.#list.take(update);
     if (member === undefined) return false;
     if (hasEnded(member)) this.#news.ended(id);
+    if (member.state === 'alive' || member.endedAt === LONG_AGO) this.#refusing.delete(id);
     if (before !== undefined || !this.isOld(update)) {
       this.#news.add(member, from);
       if (from === undefined || !this.#isSuspicionGossip(member, before)) this.#deps.network.wake();
@@ -336,13 +344,17 @@ export class Members {
   #suspect(id: ContactId, isRefused: boolean): void {
     const member = this.#list.get(id);
     if (!isLiving(member)) return;
+    if (isRefused) this.#refusing.add(id);
     this.#take({ ...member, state: 'suspect', suspectedBy: [this.#id] });
     if (isRefused) this.#suspicions.refuse(id);
   }
 
   #retry(): void {
     this.#alarms.after(RETRY_MS, () => this.#retry());
-    for (const member of this.#list.reap()) this.#deps.onChange(undefined, member);
+    for (const member of this.#list.reap()) {
+      this.#refusing.delete(member.contact.id);
+      this.#deps.onChange(undefined, member);
+    }
     this.recall(1);
   }
 

@@ -69,7 +69,12 @@ export type Item =
   /** The digest of the sender's tombstones. A receiver with another digest asks with `tombstoneGroups`. */
   | { readonly type: 'tombstoneDigest'; readonly digest: number }
   /** Asks for the tombstones in buckets whose hashes differ, as in `Tombstones.differing`. */
-  | { readonly type: 'tombstoneGroups'; readonly hashes: Uint32Array; readonly before?: Cursor | undefined };
+  | { readonly type: 'tombstoneGroups'; readonly hashes: Uint32Array; readonly before?: Cursor | undefined }
+  /** Asks for the turn to write the id, or keeps it (see turns.ts). */
+  | { readonly type: 'wantTurn'; readonly id: ContactId }
+  | { readonly type: 'endTurn'; readonly id: ContactId; readonly hasWritten: boolean }
+  /** The answer to both: the number of the sender's turn, or 0. */
+  | { readonly type: 'turn'; readonly number: number };
 
 /** `states` follows a batch with states, and `evicted` replaces a batch. Both are decoded as batches. */
 const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
@@ -94,6 +99,9 @@ const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
   offer: 19,
   wantUpdates: 20,
   grace: 21,
+  wantTurn: 22,
+  endTurn: 23,
+  turn: 24,
 };
 
 const questions: ReadonlySet<Item['type']> = new Set([
@@ -105,6 +113,8 @@ const questions: ReadonlySet<Item['type']> = new Set([
   'probe',
   'ask',
   'tombstoneGroups',
+  'wantTurn',
+  'endTurn',
 ]);
 
 export function isQuestion({ type }: Item): boolean {
@@ -249,7 +259,15 @@ function writeFields(item: Item): void {
       writePosition(item.position);
       return;
     case 'probe':
+    case 'wantTurn':
       writeId(item.id);
+      return;
+    case 'endTurn':
+      writeId(item.id);
+      writer.u8(item.hasWritten ? 1 : 0);
+      return;
+    case 'turn':
+      writeNumber(item.number, 6);
       return;
     case 'offer':
       writer.u32(item.fingerprint);
@@ -315,6 +333,12 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'has', position: readPosition(reader) };
     case kinds.probe:
       return { type: 'probe', id: readId(reader) };
+    case kinds.wantTurn:
+      return { type: 'wantTurn', id: readId(reader) };
+    case kinds.endTurn:
+      return { type: 'endTurn', id: readId(reader), hasWritten: reader.u8('written') === 1 };
+    case kinds.turn:
+      return { type: 'turn', number: readNumber(reader, 6) };
     case kinds.offer:
       return { type: 'offer', fingerprint: reader.u32('fingerprint') };
     case kinds.wantUpdates:

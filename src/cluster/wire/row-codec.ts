@@ -19,6 +19,7 @@ const statuses: readonly (Health['status'] | undefined)[] = [undefined, 'warning
 const HAS_STATE = 4;
 const STANDBY = 8;
 const DRAINED = 16;
+const TIMERS = 32;
 
 export function writeBatch({ origin, after, upTo, rows, part }: Batch): void {
   writeId(origin);
@@ -64,8 +65,9 @@ export function writeStates({ rows }: Batch): void {
       writer.u8(0);
       continue;
     }
-    const { stamp, health, isStandby, isDrained } = state;
-    const flags = HAS_STATE | (isStandby ? STANDBY : 0) | (isDrained ? DRAINED : 0);
+    const { stamp, health, isStandby, isDrained, hasTimers } = state;
+    const flags =
+      HAS_STATE | (isStandby ? STANDBY : 0) | (isDrained ? DRAINED : 0) | (hasTimers ? TIMERS : 0);
     writer.u8(flags | statuses.indexOf(health?.status));
     writeNumber(stamp, 7);
     if (health !== undefined) writer.short(utf8(health.reason));
@@ -86,6 +88,7 @@ export function readStates(reader: ByteReader, batch: Batch): Batch {
       ...(health && { health }),
       ...(flags & STANDBY && { isStandby: true }),
       ...(flags & DRAINED && { isDrained: true }),
+      ...(flags & TIMERS && { hasTimers: true }),
     };
     const contact = isSentAsDeleted(state) ? readContact(reader) : row.contact;
     if (contact?.id !== row.id) throw new Refusal('BAD_FRAME', 'a state without its contact');

@@ -159,8 +159,8 @@ function noteOf(
     : `${where}, the one that arrived first stays.`;
 }
 
-const BY_CONTENT =
-  'To make all nodes agree, decide by content then: compareText(canonicalText(incumbent), canonicalText(candidate)) of disgover/plugin.';
+const BREAK_TIES =
+  'To make all nodes agree, leave ties to the arbiter of vectorClock(), and use its arbiterDefaults too.';
 
 function consequenceOf({ law, among }: Finding, clocks: readonly string[]): string {
   if (among === 'any') return law.consequence;
@@ -171,7 +171,7 @@ function consequenceOf({ law, among }: Finding, clocks: readonly string[]): stri
   const differ =
     'Two nodes that hear of these in another order keep different contacts until a later version arrives.';
   return among === 'equal clocks'
-    ? `${differ} It takes two writers that use the same number. ${BY_CONTENT}`
+    ? `${differ} It takes two writers that use the same number. ${BREAK_TIES}`
     : `${differ} An arbiterDefaults that fills in ${clocks.join(', ')} gives one to every contact, those of nodes too.`;
 }
 

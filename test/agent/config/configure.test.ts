@@ -483,8 +483,13 @@ describe('configure', () => {
     expect(options.node.secret).to.have.lengthOf(1);
   });
 
-  it('warns that a seed on another host cannot dial a loopback address', async () => {
-    const { notes } = await read('seeds = ["tcp://192.0.2.1:6742"]');
+  it('refuses a seed on another host if the agent listens on loopback only by default', async () => {
+    const { message } = await expectCode(read('seeds = ["tcp://192.0.2.1:6742"]'), 'ERR_BAD_ADVERTISE');
+    expect(message).to.include('add listen = "tcp://OWN-ADDRESS:PORT"');
+  });
+
+  it('warns that a seed on another host cannot dial a loopback address that was chosen', async () => {
+    const { notes } = await read('seeds = ["tcp://192.0.2.1:6742"]\nlisten = "tcp://127.0.0.1:0"');
     expect(notes).to.deep.equal([
       'others cannot connect to 127.0.0.1: listen = "tcp://OWN-ADDRESS:PORT" lets them',
     ]);

@@ -1,7 +1,12 @@
+import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { defaultDataFolder } from '../../../src/agent/config/data-folder.js';
+import { chooseDataFolder, defaultDataFolder } from '../../../src/agent/config/data-folder.js';
+import { withAgents } from '../../support/agents.js';
+import { withDataFolder } from '../../support/data-folder.js';
+import { expectCode } from '../../support/expect-code.js';
+import { unpack } from '../../support/stored-files.js';
 
 describe('defaultDataFolder', () => {
   const rows: [
@@ -30,4 +35,56 @@ describe('defaultDataFolder', () => {
     it(title, () => {
       expect(defaultDataFolder(environment, port)).to.equal(folder);
     });
+});
+
+describe('the data directory of an agent at a new HTTP port', () => {
+  const inState = (tell) => () =>
+    withDataFolder((state) =>
+      tell({
+        ofPort: (port) => join(state, 'disgover', `${port}`),
+        choose: (port) => chooseDataFolder({ XDG_STATE_HOME: state }, port, true),
+      }),
+    );
+
+  it(
+    'is new if there is none',
+    inState(async ({ ofPort, choose }) => expect(await choose(8500)).to.equal(ofPort(8500))),
+  );
+
+  for (const backup of [
+    '0.2.0/north',
+    '0.3.0/backup',
+    '0.6.0/backup',
+    '0.7.0/backup',
+    '0.8.0/backup',
+    '0.9.0/backup',
+  ])
+    it(
+      `is the only one that exists, as ${backup} has written it`,
+      inState(async ({ ofPort, choose }) => {
+        const stored = async (dataDir) =>
+          withAgents(1, { dataDir }, async ([{ id, store }]) => [id, store.nodeIds().at(-1)]);
+        unpack(backup, ofPort(8642));
+        expect(await choose(8642)).to.equal(ofPort(8642));
+        expect(await choose(8500)).to.equal(ofPort(8642));
+        expect(realpathSync(await choose(8500))).to.equal(realpathSync(ofPort(8642)));
+        expect(await stored(await choose(8500))).to.deep.equal(await stored(ofPort(8642)));
+      }),
+    );
+
+  it(
+    'is not that of a running agent',
+    inState(({ ofPort, choose }) =>
+      withAgents(1, { dataDir: ofPort(8642) }, async () => expect(await choose(8643)).to.equal(ofPort(8643))),
+    ),
+  );
+
+  it(
+    'must be named if several agents have stopped',
+    inState(async ({ ofPort, choose }) => {
+      for (const port of [8642, 8643]) unpack('0.9.0/backup', ofPort(port));
+      expect((await expectCode(choose(8500), 'ERR_BAD_OPTION')).message).to.match(/8642, 8643.*--data/);
+      expect(await choose(8643)).to.equal(ofPort(8643));
+    }),
+  );
 });

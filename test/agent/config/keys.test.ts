@@ -34,6 +34,7 @@ const output = new Output({ isJson: false });
 
 /** Settings without which others are refused. */
 const prerequisites: Flags = {
+  listen: ['tcp://127.0.0.1:0'],
   control: 'etcd://127.0.0.1:1',
   tags: ['zone=a', 'region=b'],
   'http.listen': '127.0.0.1:0',

@@ -41,6 +41,7 @@ describe('a DNS message', () => {
     ['with a pointer to itself', asking(0xc0, 12), 'FORMERR'],
     ['with the opcode UPDATE', changed(2, 5 << 3), 'NOTIMP'],
     ['of the class CH', changed(VALID.length - 1, 3), 'REFUSED'],
+    ['of the class ANY', changed(VALID.length - 1, 255), 'NOERROR'],
     ['that asks for AXFR', queryOf('disgover', 'AXFR'), 'REFUSED'],
     [
       'with a further record',
@@ -66,6 +67,16 @@ describe('a DNS message', () => {
         expect(reply.subarray(12, message.length)).to.deep.equal(message.subarray(12));
       }
       expect(responder.lookups.count).to.equal(0);
+    }),
+  );
+
+  it(
+    'gets its DO bit back',
+    answering(async (ask) => {
+      for (const flags of [0, 0x8000]) {
+        const { additionals } = await ask('disgover', 'SOA', { additionals: [{ ...opt(512), flags }] });
+        expect(additionals[0]).to.include({ flags });
+      }
     }),
   );
 

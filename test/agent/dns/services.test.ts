@@ -23,6 +23,15 @@ describe('DNS: a service', () => {
   );
 
   it(
+    'adds up the weights of instances that differ only in their path',
+    served(async ({ put, dig }) => {
+      await put('a', { service: 'web', data: { url: 'http://10.0.0.7/a', weight: 2 } });
+      await put('b', { service: 'web', data: { url: 'http://10.0.0.7/b', weight: 3 } });
+      expect(await dig('web.service.disgover', 'SRV')).to.match(/^5 80 [^,]+$/);
+    }),
+  );
+
+  it(
     'takes the data centre with the label dc, too',
     served(async ({ put, dig }) => {
       await put('one', web('10.0.0.7:80', { tags: ['blue'] }));

@@ -14,6 +14,10 @@ describe("a filter of Consul's API", () => {
     'Meta["a.b"] == `c`': true,
     'Meta.constructor is empty': true,
     'Meta.other != c': true,
+    'Service.Kind == ""': true,
+    'ServiceKind == "connect-proxy"': false,
+    'Service.Connect.Native == false': true,
+    'Service.Proxy.DestinationServiceName is not empty': false,
     'Checks.Status == b and Checks.Status != b': true,
   };
   for (const [text, result] of Object.entries(results))

@@ -91,6 +91,7 @@ describe('the definition of a service, as clients of Consul send it', () => {
     [{ Port: '80' }, 'Port must be an integer'],
     [{ Meta: { a: {} } }, 'Meta must be an object of texts'],
     [{ Weights: { Passing: -1 } }, 'Weights.Passing must be an integer'],
+    [{ Weights: { Passing: 0, Warning: 0 } }, 'Weights.Passing must be greater than 0'],
     [{ Kind: 'connect-proxy' }, 'Kind must be'],
     [{ Connect: { Native: true } }, 'Connect is not supported'],
     [{ Connect: { SidecarService: {} } }, 'Connect is not supported'],

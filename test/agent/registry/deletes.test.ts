@@ -126,3 +126,22 @@ describe('a deleted name', () => {
     }),
   );
 });
+
+describe('a deleted name', () => {
+  it(
+    'does not come back from an agent that has registered it earlier, unheard',
+    story(async ({ world, a, b, c, sleep, agreed }) => {
+      const heal = world.partition([a], [b, c]);
+      await put(a, 'db', { data: 'earlier' });
+      await sleep(1_000);
+      await put(b, 'db', { data: 'later' });
+      expect(outcome(await remove(b, 'db'))).to.equal(204);
+      heal();
+      await sleep(90_000);
+      expect(await agreed('db')).to.equal(undefined);
+      await put(a, 'db', { data: 'anew' });
+      await sleep(3_000);
+      expect(await agreed('db')).to.equal('anew');
+    }),
+  );
+});

@@ -429,8 +429,9 @@ describe('the record of a registration', () => {
     expect(next).to.deep.equal({ record: { ...before, contact: later }, store: 'first' });
   });
 
-  it('publishes its stamp, its health and whether it is a standby', () => {
-    expect(rowStateOf(recordOf(put({ ttl: 30 })))).to.deep.equal({ stamp: 7 });
+  it('publishes its stamp, its health, whether it is a standby and whether it has a lease', () => {
+    expect(rowStateOf(recordOf(put({})))).to.deep.equal({ stamp: 7 });
+    expect(rowStateOf(recordOf(put({ ttl: 30 })))).to.deep.equal({ stamp: 7, hasTimers: true });
     expect(rowStateOf(recordOf(put({ isStandby: true })))).to.include({ stamp: 7, isStandby: true });
     expect(rowStateOf(recordOf(put({ check: tcp }, refused)))).to.include({ stamp: 7, health: refused });
   });

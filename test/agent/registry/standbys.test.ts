@@ -40,7 +40,7 @@ describe('a put that the arbiter refuses', () => {
 
 describe('a delete of a name with two standbys', () => {
   it(
-    'ends one registration each time',
+    'ends only the primary, however often it is repeated, and a standby once its agent is down',
     story(async ({ a, b, c, sleep, agreed }) => {
       await put(a, 'db', { data: 'a' });
       await put(b, 'db', { data: 'b', standby: true });
@@ -48,12 +48,15 @@ describe('a delete of a name with two standbys', () => {
       await put(c, 'db', { data: 'c', standby: true });
       const seen: unknown[] = [];
       for (let i = 0; i < 3; i++) {
-        await sleep(3_000);
+        if (i === 2) await Promise.all([b.stop(), c.stop()]);
+        await sleep(10_000);
         await remove(a, 'db');
         await sleep(3_000);
-        seen.push(await agreed('db'));
+        seen.push(a.cluster.get({ name: 'db' })?.data);
       }
-      expect(seen).to.deep.equal(['c', 'b', undefined]);
+      await Promise.all([b.start(), c.start()]);
+      await sleep(10_000);
+      expect([...seen, await agreed('db')]).to.deep.equal(['c', 'c', undefined, undefined]);
     }),
   );
 });
@@ -61,7 +64,7 @@ describe('a delete of a name with two standbys', () => {
 describe('a delete at a third agent, after a standby has taken over', () => {
   for (const cause of ['is in maintenance', 'has stopped'] as const)
     it(
-      `removes the primary that ${cause}, and only a second delete removes the standby`,
+      `removes the primary that ${cause}, and a second delete leaves the standby alone`,
       story(async ({ a, b, c, sleep, agreed }) => {
         await put(a, 'db', { data: 'primary' });
         await put(b, 'db', { data: 'standby', standby: true });
@@ -72,9 +75,9 @@ describe('a delete at a third agent, after a standby has taken over', () => {
         await (cause === 'has stopped' ? a.start() : a.ask('DELETE', '/v1/names/db/maintenance'));
         await sleep(5_000);
         expect(await agreed('db')).to.equal('standby');
-        expect(outcome(await remove(c, 'db'))).to.equal(204);
+        expect(outcome(await remove(c, 'db'))).to.equal('409 ERR_HOSTED_ELSEWHERE');
         await sleep(5_000);
-        expect(await agreed('db')).to.equal(undefined);
+        expect(await agreed('db')).to.equal('standby');
       }),
     );
 

@@ -67,6 +67,7 @@ describe('FileStore', () => {
         writeFileSync(join(folder, FILE), bytes);
         const after = await openStore(folder);
         expect(registrations(after)).to.deep.equal([plain(lamp)]);
+        expect(after.maintenance()).to.include('damaged');
         await after.close();
         expect(warnings.join()).to.include('1 damaged rows');
         expect(readdirSync(folder).filter((file) => file.includes('damaged'))).to.have.length(1);
@@ -105,11 +106,13 @@ describe('FileStore', () => {
         keep(before, printer),
         keep(before, lamp),
         before.keepPeers([printer.contact.contact]),
+        before.keepSeeds(['tcp://10.0.0.1:6742', 'file seeds']),
       ]);
       await before.close();
       const after = await openStore(folder);
       expect(registrations(after)).to.have.deep.members([printer, lamp].map(plain));
       expect(after.peers()).to.deep.equal([printer.contact.contact]);
+      expect(after.seeds()).to.deep.equal(['tcp://10.0.0.1:6742', 'file seeds']);
       await after.close();
     }));
 
@@ -226,6 +229,7 @@ describe('FileStore', () => {
         await damage(join(folder, FILE));
         const after = await openStore(folder);
         expect(registrations(after)).to.deep.equal([]);
+        expect(after.maintenance()).to.include('damaged');
         expect(warnings).to.have.length(1);
         expect(warnings[0]).to.match(/^STORAGE_RECOVERED: /);
         expect(readdirSync(folder).filter((file) => file.includes('damaged'))).to.have.length(1);

@@ -68,6 +68,13 @@ function markBroken(scene: AgentScene, from: readonly Machine[], to: readonly Ma
   }
 }
 
+export function isolate(scene: AgentScene, machine: Machine): void {
+  const others = scene.world.machines.filter((other) => other !== machine);
+  scene.note(machine, 'is cut off');
+  scene.repairs.push(scene.cutOff([machine.host], { from: hostsOf(others), way: 'both' }));
+  markBroken(scene, [machine], others);
+}
+
 async function heal(scene: AgentScene): Promise<void> {
   scene.note(undefined, 'links, processes and disks work again');
   for (const repair of [...scene.repairs.splice(0), ...scene.diskRepairs.splice(0)]) repair();

@@ -97,9 +97,13 @@ async function losePower(scene: AgentScene, missing: Machine, choose: Choose): P
     );
 }
 
-export const loss: Action = async (scene, choose, value) => {
+export async function calmDown(scene: AgentScene): Promise<void> {
   await changes.heal(scene);
   for (const machine of scene.world.machines) if (!machine.isUp) await start(scene, machine);
   await scene.sleep(CALM_MS);
+}
+
+export const loss: Action = async (scene, choose, value) => {
+  await calmDown(scene);
   await choose([missSecret, loseKey, loseDisk, losePower])(scene, choose(scene.agents), choose, value);
 };

@@ -126,12 +126,20 @@ export class Model {
     const knowsPrimary = this.#of(key).some(
       (entry) => entry.kind === 'record' && this.exists(entry) && entry.seenAt.has(slot),
     );
+    // A primary that has lost to the deleted one must not take its place, even if this agent has never seen it.
+    const deleted = this.hosted(key, slot).filter((one) => one.kind === 'record' && this.exists(one));
+    const isBeaten = (entry: Entry) => deleted.some(({ beats }) => beats.has(entry));
     for (const entry of this.#of(key)) {
       if (entry.slot === slot) this.#end(entry, slot, isSure);
       else if (isOnlyOwn || entry.kind === 'program') continue;
       else if (entry.kind === 'standby')
         entry.mayBeGone ||= !knowsPrimary && (entry.value === listed || listed === undefined);
-      else this.#end(entry, slot, isSure && standbys.length === 0 && entry.seenAt.has(slot));
+      else
+        this.#end(
+          entry,
+          slot,
+          isSure && standbys.length === 0 && (entry.seenAt.has(slot) || isBeaten(entry)),
+        );
     }
   }
 

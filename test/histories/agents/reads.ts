@@ -23,6 +23,27 @@ const textOf = (contacts: Iterable<Contact>) => Array.from(contacts, (one) => JS
 /** The list with only the current members' parts of each set. The model knows these. */
 const partsIn = (cluster: Cluster) => cluster.list().flatMap(({ id }) => cluster.listedParts(id) ?? []);
 
+/** Whether the agent shows the contact only because its host is lost. */
+function isLost({ kind, agent, cluster }: Machine, { id }: Contact): boolean {
+  return kind === 'agent' && cluster.hosts(id).some((host) => agent.lostMembers().includes(host));
+}
+
+/** What all members must agree on. */
+const reachableAt = (machine: Machine) => partsIn(machine.cluster).filter((one) => !isLost(machine, one));
+
+/** A lost instance is never listed beside one of a member that is alive. */
+function checkLost(machine: Machine): void {
+  const { cluster, slot } = machine;
+  const alive = new Set<string>(cluster.members().flatMap(({ id, state }) => (state === 'alive' ? id : [])));
+  const isServed = (one: Contact) =>
+    !isLost(machine, one) && cluster.hosts(one.id).some((host) => alive.has(host));
+  for (const { service } of partsIn(cluster).filter((one) => isLost(machine, one)))
+    assert(
+      !cluster.services.find(service as string).some(isServed),
+      `${slot} lists a lost ${service} beside a live one`,
+    );
+}
+
 /** The list of each process as a watcher has it. */
 const watched = new WeakMap<Cluster, { readonly contacts: Map<string, Contact>; wrong?: string }>();
 
@@ -53,7 +74,9 @@ export async function checkStep(scene: AgentScene): Promise<void> {
   await scene.sleep(0);
   // A query makes the DNS server follow the changes, instead of reading the whole list at the end.
   for (const { agent } of scene.agents) await dnsOf(agent)('web.service.disgover', 'A');
-  for (const { slot, cluster, node } of running) {
+  for (const machine of running) {
+    const { slot, cluster, node } = machine;
+    checkLost(machine);
     const { contacts, wrong } = watched.get(cluster) ?? assert.fail();
     assert(wrong === undefined, wrong);
     assert.deepEqual(textOf(contacts.values()), textOf(cluster.list()), `watch and list differ at ${slot}`);
@@ -73,11 +96,11 @@ export async function checkStep(scene: AgentScene): Promise<void> {
 /** What holds some time after the last fault. */
 export async function checkSettled(scene: AgentScene): Promise<void> {
   const { model, running, agents, world } = scene;
-  const list = running[0] && partsIn(running[0].cluster);
+  const list = running[0] && reachableAt(running[0]);
   if (list === undefined) return;
   model.converge(agents.map(({ slot }) => slot));
-  for (const { slot, cluster } of running)
-    assert.deepEqual(textOf(partsIn(cluster)), textOf(list), `the list of ${slot} differs`);
+  for (const machine of running)
+    assert.deepEqual(textOf(reachableAt(machine)), textOf(list), `the list of ${machine.slot} differs`);
   for (const key of new Set(model.entries.map(({ key }) => key))) {
     const allowed = model.allowed(key);
     const values = listedValues(scene, key, list);
@@ -106,7 +129,7 @@ export async function checkSettled(scene: AgentScene): Promise<void> {
       );
     }
   }
-  await Promise.all(agents.map((agent) => checkRoutes(agent, list)));
+  await Promise.all(agents.map((agent) => checkRoutes(agent, partsIn(agent.cluster))));
   await Promise.all(running.flatMap((machine) => names.map((name) => checkFinds(scene, machine, name))));
 }
 
@@ -169,6 +192,8 @@ async function checkFinds(
 ): Promise<void> {
   const { node, cluster, slot, kind } = machine;
   const id = idOf(name);
+  // Only the list has it.
+  if (isLost(machine, { id })) return;
   const get = async (url: string) => {
     const { status, json } = await machine.ask('GET', url);
     assert([200, 404].includes(status), `${url} answers ${json?.message} at ${slot}`);

@@ -26,7 +26,8 @@ async function send(scene: AgentScene, machine: Machine, ...request: Parameters<
   const expected = [200, 201, 204, 404, 409, 412, ...(machine.disk.fault === undefined ? [] : [503])];
   const isCutOff = method === 'DELETE' && ['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT'].includes(json?.code);
   const isKeptOut = wasOutside && json?.code === 'ERR_NOT_READY';
-  assert(expected.includes(status) || isCutOff || isKeptOut, `the answer is ${json?.message}`);
+  const hasNoTurn = /if-(?:none-)?match/.test(JSON.stringify(rest[1] ?? {})) && status === 503;
+  assert(expected.includes(status) || isCutOff || isKeptOut || hasNoTurn, `the answer is ${json?.message}`);
   return { ...answer, isSure: status < 300, mayCount: status < 300 || json.code === 'ERR_OUTCOME_UNKNOWN' };
 }
 
@@ -51,7 +52,7 @@ export async function put(
   scene.sent.push({ ...sent, entry, handle: answer.headers.get(HANDLE) ?? '' });
   if (scene.isSet || write.kind === 'standby' || !scene.model.exists(entry)) return answer.status;
   // An earlier write that arrives just now is listed until this one has its next version.
-  if (entry.beats.size > 0) return answer.status;
+  if (entry.beats.size > 0 || machine.agent.whyNotReady()) return answer.status;
   // `health=any` would leave out a failing entry whose standby is listed.
   const lists = await Promise.all(
     ['', '?health=failing'].map((query) => machine.ask('GET', `/v1/services/web${query}`)),
@@ -165,7 +166,7 @@ export const writes = {
       'if-match' in condition ? condition['if-match'] !== current : certainlyHas(scene, key, machine);
     const sent = { machine, name, body: contactOf(scene, machine, choose, value) };
     const status = await put(scene, sent, { key, value, slot: machine.slot, kind: 'record' }, condition);
-    assert(!mustFail || status === 412, 'a condition that does not hold was accepted');
+    assert(!mustFail || status === 412 || status === 503, 'a condition that does not hold was accepted');
   },
 
   async renew(scene, choose) {

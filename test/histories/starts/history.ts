@@ -4,7 +4,13 @@ import { type Choose, chooser, oneIn } from '../../support/choose.js';
 import { type History, numbered } from '../history.js';
 
 /** Each step starts one agent. */
-export type Start = 'start' | 'wrong secret' | 'blocked port' | 'failing source';
+export type Start =
+  | 'start'
+  | 'wrong secret'
+  | 'blocked port'
+  | 'failing source'
+  | 'mistyped seed'
+  | 'missing seed file';
 
 export interface StartHistory extends History<Start> {
   /** The agents that run before the first step. They come last among the seeds. */
@@ -21,14 +27,17 @@ export interface StartHistory extends History<Start> {
   readonly expect?: number;
 }
 
+export const isMisconfigured = (kind: Start) =>
+  ['wrong secret', 'mistyped seed', 'missing seed file'].includes(kind);
+
 export function historyOf(seed: number): StartHistory {
   const choose = chooser(seed);
   const running = choose([0, 0, 0, 2, 3]);
   const machines = running > 0 ? choose([2, 3, 5]) : choose([1, 3, 3, 3, 3, 20]);
   const isMinuteApart = oneIn(choose, machines < 20 ? 3 : 6);
   const kinds = kindsOf(choose, machines, running);
-  // With `expect: 1`, the operator allows an agent to run although its seeds refuse it.
-  const expect = choose([undefined, undefined, machines, kinds.includes('wrong secret') ? undefined : 1]);
+  // With `expect: 1`, the operator allows an agent to run although its seeds refuse it or fail.
+  const expect = choose([undefined, undefined, machines, kinds.some(isMisconfigured) ? undefined : 1]);
   const steps = kinds.map((kind) => ({ kind, waitMs: isMinuteApart ? 60_000 : choose([0, 0, 5, 50, 200]) }));
   return {
     seed,
@@ -47,6 +56,8 @@ function kindsOf(choose: Choose, machines: number, running: number): Start[] {
   const kinds = Array<Start>(machines).fill('start');
   const fault = choose<Start>(['start', 'start', 'wrong secret', 'blocked port', 'failing source']);
   if (fault === 'failing source') return kinds.fill(fault);
+  if (running > 0 && fault === 'start')
+    return kinds.fill(choose(['start', 'mistyped seed', 'missing seed file']), 0, 1);
   if (running > 0) return kinds.fill(fault, 0, fault === 'wrong secret' ? running : 1);
   if (machines > 1) kinds[choose([...kinds.keys()])] = fault;
   return kinds;

@@ -5,19 +5,23 @@
 //    blocked, since it gets the list over its own connections.
 // 3. It does so within seconds once it can reach a ready agent, or once most of the machines have started.
 // 4. An agent with a wrong secret does not stay ready, and says why.
+// 5. An agent whose seeds lead to nobody does not become ready, unless its operator lets it begin alone.
 
+import { isMisconfigured } from './history.js';
 import { type Newcomer, SLOW_SOURCE_MS, SOURCE_FAILS_MS, type StartScene } from './scene.js';
 
 const PROMPT_MS = 5_000;
+const DIAL_TIMEOUT_MS = 5_000;
 /** The random delay of a node's first request, for each node of `expect`. */
 const DELAY_MS_PER_NODE = 120;
 
-const isRight = ({ kind }: Newcomer) => kind !== 'wrong secret';
+const isRight = ({ kind }: Newcomer) => !isMisconfigured(kind);
 
 export async function checkList(scene: StartScene, { machine }: Newcomer): Promise<void> {
   if (scene.running.length === 0) return;
   scene.count(false);
-  if ((await scene.instancesAt(machine)) === 0) scene.fail('empty list', machine, 'serves no instance');
+  const paths = await scene.emptyListsAt(machine);
+  if (paths.length > 0) scene.fail('empty list', machine, `serves no instance at ${paths}`);
 }
 
 export async function checkOutcome(scene: StartScene, newcomer: Newcomer): Promise<void> {
@@ -33,7 +37,11 @@ export async function checkOutcome(scene: StartScene, newcomer: Newcomer): Promi
   if (isFounderWrong || rightCount < scene.newcomers.size - right.length) return;
   if (rightCount === 1 && scene.newcomers.size > right.length) return;
   scene.count(true);
-  if (!isRight(newcomer)) {
+  const hasNoPeer = rightCount === 1 && scene.history.seeds === 'long' && scene.history.expect !== 1;
+  if (hasNoPeer || kind === 'mistyped seed' || kind === 'missing seed file') {
+    // The others may have this agent among their seeds.
+    if (status === 'ok' && members === 1) scene.fail('unreached agent is ready', machine, `has a ${kind}`);
+  } else if (!isRight(newcomer)) {
     if (status === 'ok') scene.fail('wrong agent is ready', machine, `has a ${kind}`);
     else if (!message.includes('BAD_SECRET'))
       scene.fail('no cause', machine, `has a ${kind}, and says: ${message}`);
@@ -56,5 +64,7 @@ function dueAt(scene: StartScene, { kind, startedAt }: Newcomer): number {
   const hasCompanyAt = scene.running.length > 0 ? startedAt : Math.max(startedAt, second);
   const sourceMs =
     (kind === 'failing source' ? SOURCE_FAILS_MS : 0) + (seeds === 'slow' ? SLOW_SOURCE_MS : 0);
-  return hasCompanyAt + sourceMs + expect * DELAY_MS_PER_NODE + PROMPT_MS;
+  // The first agent hears all its seeds before it founds a cluster, and may have dialled a machine that was not yet up.
+  const dialMs = isSilent && scene.running.length === 0 ? DIAL_TIMEOUT_MS : 0;
+  return hasCompanyAt + sourceMs + dialMs + expect * DELAY_MS_PER_NODE + PROMPT_MS;
 }

@@ -12,6 +12,13 @@ export const SLOW_SOURCE_MS = 7_000;
 const UNUSED_ADDRESSES = Array.from({ length: 150 }, (_, i) => `memory://127.2.0.${i + 1}:7000`);
 const DNS_TTL_MS = 5_000;
 
+const MISSING_FILE: BootstrapSource = {
+  name: 'file /etc/disgover/seeds',
+  async *seeds() {
+    yield { seeds: [], faults: [new DisgoverError('SEED_FILE_UNREADABLE', 'ENOENT')] };
+  },
+};
+
 const secretOf = (kind: Start) => new Uint8Array(32).fill(kind === 'wrong secret' ? 2 : 1);
 const addressOf = ({ host, port }: Machine) => `memory://${host}:${port}`;
 
@@ -65,10 +72,13 @@ export class StartScene extends Scene<StartHistory, Machine> {
     return machine.isUp ? (await machine.ask('GET', '/v1/health')).json : { status: 'starting' };
   }
 
-  /** The number of instances of `web`, or `undefined` if the agent gives no list. */
-  async instancesAt(machine: Machine): Promise<number | undefined> {
-    const { status, json } = await machine.ask('GET', '/v1/health/service/web');
-    return status === 200 ? json.length : undefined;
+  /** The paths at which the agent says that `web` has no instance. */
+  async emptyListsAt(machine: Machine): Promise<string[]> {
+    const paths = ['/v1/health/service/web', '/v1/services/web', '/v1/contacts', '/registry/list'];
+    const answers = await Promise.all(paths.map((path) => machine.ask('GET', path)));
+    return paths.filter(
+      (_, i) => answers[i]?.status === 200 && !JSON.stringify(answers[i].json).includes('10.0.0.1'),
+    );
   }
 
   async stopAll(): Promise<void> {
@@ -85,6 +95,9 @@ export class StartScene extends Scene<StartHistory, Machine> {
     if (newcomer === undefined)
       return { secret: secretOf('start'), seeds: this.running.slice(0, 1).map(addressOf) };
     const { seeds, expect } = this.history;
+    if (newcomer.kind === 'mistyped seed')
+      return { secret: secretOf('start'), seeds: UNUSED_ADDRESSES.slice(0, 1) };
+    if (newcomer.kind === 'missing seed file') return { secret: secretOf('start'), seeds: [MISSING_FILE] };
     const hasSource = seeds !== 'addresses' || newcomer.kind === 'failing source';
     return {
       secret: secretOf(newcomer.kind),

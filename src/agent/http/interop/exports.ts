@@ -14,6 +14,7 @@ const texts = { type: 'object', additionalProperties: textSchema };
 export const exportRoutes: readonly Route[] = [
   route('GET', '/v1/export/prometheus', {
     summary: 'All instances as targets, for `http_sd_configs` of Prometheus.',
+    readsList: true,
     query,
     answers: ok(
       'One group for each instance. Its labels begin with `__meta_disgover_`.',
@@ -26,6 +27,7 @@ export const exportRoutes: readonly Route[] = [
   }),
   route('GET', '/v1/export/traefik', {
     summary: 'All services with their servers, for the `http` provider of Traefik.',
+    readsList: true,
     query,
     answers: ok(
       'A dynamic configuration with services only.',

@@ -49,6 +49,7 @@ const updating = {
 export const registryRoutes: readonly Route[] = [
   route('GET', '/registry/list', {
     summary: 'All healthy instances that have an address, by address.',
+    readsList: true,
     answers: ok('The newest instance of each address.', byAddress(entry)),
     run: async (_call, deps) =>
       longJson(

@@ -27,14 +27,12 @@ export interface InstanceQuery {
 
 /**
  * The endpoints of all services, or of one name, for tools that connect to them. Endpoints without a port are
- * left out, because these tools would take port 80. @throws DisgoverError `ERR_NOT_READY`.
+ * left out, because these tools would take port 80.
  */
 export async function* exportedInstances(
-  { cluster, runtime, whyNotReady }: Pick<AgentDeps, 'cluster' | 'runtime' | 'whyNotReady'>,
+  { cluster, runtime }: Pick<AgentDeps, 'cluster' | 'runtime'>,
   { service, where = [], withDrained = false }: InstanceQuery = {},
 ): AsyncGenerator<ServiceInstance, undefined> {
-  const error = whyNotReady();
-  if (error !== undefined) throw error;
   const list = listOf(cluster);
   for await (const name of inTurns(service === undefined ? cluster.services.names : [service], runtime)) {
     const contacts = (await contactsNamed(list, name)).filter((contact) => meetsShown(contact, where));

@@ -3,8 +3,9 @@
 import { DisgoverError } from '../../../base/errors.js';
 import { bytesOfContactId } from '../../../base/id/contact-id.js';
 import { checkWeight } from '../../../base/weight.js';
-import type { Contact } from '../../../index.js';
+import type { Contact, ContactId } from '../../../index.js';
 import { agentLimits } from '../../limits.js';
+import { checkHasList } from '../../readiness.js';
 import { fields, PROBED_KINDS } from '../../registry/check.js';
 import { etagOf } from '../../registry/contact-versions.js';
 import { instanceOf } from '../../registry/instances.js';
@@ -16,6 +17,7 @@ import type { Call } from '../call.js';
 import { conditionOf, contactAnswer, notFound } from '../contact-answer.js';
 import type { HttpDeps } from '../deps.js';
 import { type Entity, readEntity } from '../entity.js';
+import { checkMeaning } from '../misread.js';
 import { pageOf } from '../page-of.js';
 import { health, integer, text, where, yes } from '../query.js';
 import { ok, type Route, route } from '../route.js';
@@ -76,24 +78,42 @@ export function optionsOf(call: Call): WriteOptions {
   };
 }
 
-async function put(
-  call: Call,
-  { registry, instances, whyNotReady }: HttpDeps,
-  { contact: given, ...terms }: Entity,
-): Promise<Reply> {
+/** Runs a write. A conditional one depends on the list. */
+function conditionally<Result>(
+  deps: HttpDeps,
+  id: ContactId | undefined,
+  options: WriteOptions,
+  write: (options: WriteOptions) => Promise<Result>,
+): Promise<Result> {
+  if (id === undefined || options.expect === undefined) return write(options);
+  checkHasList(deps);
+  return deps.registry.inTurn(id, options, write);
+}
+
+async function put(call: Call, deps: HttpDeps, entity: Entity): Promise<Reply> {
+  const { registry, instances, whyNotReady } = deps;
+  const { contact: given, isSentBack: _, ...terms } = entity;
   call.checkMayRegister(given);
   checkWeight(given);
+  checkMeaning(deps, entity);
   // An entry of the list of servers ends the older one at its address.
   const server = instanceOf(given as Contact);
   const older = server && instances.get(server.address);
   if (older !== undefined) call.checkMayRegister({ service: older.app_name });
-  const { contact, isNew, handle, health } = await registry.put(given, {
-    ...terms,
-    ...optionsOf(call),
-    from: call.client,
-    isAbandoned: () => call.outgoing.destroyed || call.incoming.socket.readableEnded,
-    whyNotReady,
-  });
+  const write = (options: WriteOptions) =>
+    registry.put(given, {
+      ...terms,
+      ...options,
+      from: call.client,
+      isAbandoned: () => call.outgoing.destroyed || call.incoming.socket.readableEnded,
+      whyNotReady,
+    });
+  const { contact, isNew, handle, health } = await conditionally(
+    deps,
+    given.id as ContactId | undefined,
+    optionsOf(call),
+    write,
+  );
   const headers = {
     ETag: etagOf(contact),
     'X-Disgover-Handle': handle,
@@ -104,9 +124,11 @@ async function put(
 }
 
 /** Resolves to false if there is no such entity. A delete also knows the entities outside the list. */
-async function withdraw(call: Call, { registry }: HttpDeps, all: boolean | undefined): Promise<boolean> {
+async function withdraw(call: Call, deps: HttpDeps, all: boolean | undefined): Promise<boolean> {
+  const { registry } = deps;
   const options = optionsOf(call);
-  if (await registry.delete(call.id, { ...options, all })) return true;
+  if (await conditionally(deps, call.id, options, (given) => registry.delete(call.id, { ...given, all })))
+    return true;
   const nameId = options.handle === undefined ? idAsName(call) : undefined;
   if (nameId && (await registry.find(nameId, { signal: call.signal }))) throw nameInPlaceOfId(call);
   return false;
@@ -188,6 +210,7 @@ const changes: readonly Route[] = [
 export const contactRoutes: readonly Route[] = [
   route('GET', '/v1/contacts', {
     summary: 'Contacts of all live members, sorted by id.',
+    readsList: true,
     query: {
       service: text('Only instances of this service.'),
       where,
@@ -209,6 +232,7 @@ export const contactRoutes: readonly Route[] = [
   }),
   route('GET', '/v1/contacts/:id', {
     summary: 'A contact from the list of the cluster.',
+    readsList: true,
     query: { health },
     answers: {
       200: currentContact,

@@ -20,6 +20,11 @@ const guest = object({
   waitsMs: count,
 });
 
+const isConfirmed = {
+  type: 'boolean',
+  description: 'Of `deny` and `remove`: false if no other member has confirmed the decision yet.',
+};
+
 const entry = openObject({ number: count, epoch: count, term: count, at: count, type: text });
 
 export const controlRoutes: readonly Route[] = [
@@ -63,14 +68,17 @@ function decision(verb: Verb, summary: string): Route {
     summary: `${summary} Only at controllers. Needs the scope \`admin\`.`,
     parameter: nodeParameter,
     query: { known: yes('Also refuse a full id that this agent has never heard of.') },
-    answers: ok('The decision is in the log.', object({ node: id, 'member?': count })),
+    answers: ok(
+      'The decision is in the log.',
+      object({ node: id, 'member?': count, 'isConfirmed?': isConfirmed }),
+    ),
     run: async (call, deps) => {
       call.checkScope('admin');
       const controller = controllerOf(deps);
       const wanted = { verb, text: call.idText, mustBeKnown: call.query.known === true };
       const node = targetOf(wanted, deps.cluster, controller);
-      // Only `approve` resolves to a member number.
-      return json({ node, member: await controller[verb](node) });
+      const result = await controller[verb](node);
+      return json({ node, ...(typeof result === 'object' ? result : { member: result }) });
     },
   });
 }

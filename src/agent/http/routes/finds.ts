@@ -66,12 +66,14 @@ const step = object({
 export const findRoutes: readonly Route[] = [
   route('GET', '/v1/find/:id', {
     summary: 'Finds the contact of an id in the whole network.',
+    readsList: true,
     query,
     answers,
     run: found,
   }),
   route('GET', '/v1/names/:name', {
     summary: 'Finds the contact of a name in the whole network.',
+    readsList: true,
     query,
     answers,
     run: found,

@@ -12,6 +12,7 @@ import { instancesOf, shownContact } from '../shown.js';
 export const serviceRoutes: readonly Route[] = [
   route('GET', '/v1/services', {
     summary: 'All services with live instances. With `health`, failing instances are counted, too.',
+    readsList: true,
     query: { health },
     answers: ok(
       'In the order of their names.',
@@ -46,6 +47,7 @@ export const serviceRoutes: readonly Route[] = [
   route('GET', '/v1/services/:name', {
     summary:
       'The live instances of a service. With `after` and `wait`, the response comes as soon as they change.',
+    readsList: true,
     query: {
       health,
       prefer: textParameter(

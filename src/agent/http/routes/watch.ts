@@ -14,6 +14,7 @@ export const watchRoutes: readonly Route[] = [
   route('GET', '/v1/watch', {
     summary:
       'The whole list, then each change: a stream of events, which `Last-Event-ID` resumes. With `wait`, one response as soon as there are changes.',
+    readsList: true,
     query: {
       service: text('Of contacts, only instances of this service.'),
       where,

@@ -45,6 +45,7 @@ const MAX_STALLED_HEARTBEATS = 2;
 export class Broadcast {
   readonly #cluster: Cluster;
   readonly #runtime: Pick<Runtime, 'now' | 'setTimer'>;
+  readonly #hasList: () => boolean;
   // Bounded by `Permits`.
   readonly #watchers = new Map<Watcher, Progress>();
   #isAwaitingChange = false;
@@ -56,7 +57,9 @@ export class Broadcast {
   /** The last serialized whole list, reused for watchers that connect at the same time. */
   #list: List | undefined;
 
-  constructor(cluster: Cluster, runtime: Pick<Runtime, 'now' | 'setTimer'>) {
+  /** `hasList`: once it returns false, the streams end, and their clients get the cause when they reconnect. */
+  constructor(cluster: Cluster, runtime: Pick<Runtime, 'now' | 'setTimer'>, hasList = () => true) {
+    this.#hasList = hasList;
     this.#cluster = cluster;
     this.#runtime = runtime;
   }
@@ -128,6 +131,7 @@ export class Broadcast {
 
   #runRound(): void {
     this.#isRoundPlanned = false;
+    if (!this.#hasList()) return this.end();
     const startedAt = this.#runtime.now();
     const written: Written = new Map();
     for (const [watcher, progress] of this.#watchers)
@@ -193,6 +197,7 @@ export class Broadcast {
    */
   #awaitHeartbeat(): void {
     this.#heartbeat = this.#runtime.setTimer(agentLimits.heartbeatMs, () => {
+      if (!this.#hasList()) return this.end();
       this.#list = undefined;
       for (const [watcher, progress] of this.#watchers) {
         const { slow, sent } = progress;

@@ -36,7 +36,7 @@ export const addressOfSeed = ({ target }: KnownSeed): string =>
 /** The fields of a line in the log. */
 export function seedFields(seed: KnownSeed, error: DisgoverError, detail = error.message): object {
   const hint = hintForSeedError(error);
-  return { seed: addressesOf(seed.target), code: error.code, detail, ...(hint && { hint }) };
+  return { seed: addressesOf(seed.target), code: error.fault, detail, ...(hint && { hint }) };
 }
 
 export class DeadSeeds {

@@ -77,7 +77,7 @@ export class JoinReports {
       key: `${source.name} ${error.message}`,
       warning: new DisgoverError(error.fault, `the source ${source.name} fails: ${detailOf(error)}`),
       title: 'source failed',
-      fields: { source: source.name, code: error.code, detail: error.message },
+      fields: { source: source.name, code: error.fault, detail: error.message },
       lasts: () => source.fault !== undefined || source.updateFaults.length > 0,
     });
   }

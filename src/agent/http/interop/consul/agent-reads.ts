@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { endpoint } from '../../../../base/address/host.js';
+import { checkHasList } from '../../../readiness.js';
 import type { RegistrationRecord } from '../../../registry/record.js';
 import { version } from '../../../version.js';
 import { json, type Reply, reply } from '../../answer.js';
@@ -76,8 +77,7 @@ export function addAgentReads(add: AddRoute, deps: HttpDeps, catalog: () => Cata
   });
 
   function whenReady(call: Call, value: unknown): Reply {
-    const error = deps.whyNotReady();
-    if (error !== undefined) throw error;
+    checkHasList(deps);
     return unblocked(call, value);
   }
 

@@ -10,6 +10,8 @@ type Operator = '==' | 'contains' | 'empty';
 const TOKEN = /"(?:[^"\\]|\\.)*"|`[^`]*`|[=!]=|[\w.-]+(?:\[(?:"[^"]*"|`[^`]*`)\][\w.]*)*|\S/g;
 /** The fields whose keys the users choose. */
 const MAP = /(?:Meta|TaggedAddresses)$/;
+/** The fields of Consul's service mesh. They are empty in all instances, and clients use them to leave out proxies. */
+const MESH = /^(?:Service\.?)?(Kind|Connect\.Native|Proxy(?:\.\w+)+)$/;
 const MAX_TOKENS = 256;
 
 /**
@@ -78,6 +80,11 @@ function match(
   const value = unquoted(operand);
   const isInMap = path.slice(0, -1).some((name) => MAP.test(name));
   const known = isInMap ? path.slice(0, path.findIndex((name) => MAP.test(name)) + 1) : path;
+  const mesh = MESH.exec(path.join('.'))?.[1];
+  if (mesh !== undefined) {
+    const isMet = holds(mesh.endsWith('Native') ? false : '', operator, value) !== isNegated;
+    return () => isMet;
+  }
   const [example] = select(sample, known);
   if (example === undefined) refuse(`${quote(selector)} is not a known selector`);
   if (!isInMap && !fits(example, operator, value))

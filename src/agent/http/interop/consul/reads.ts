@@ -1,5 +1,7 @@
 // The reads of Consul's catalog and health, with their blocking queries.
 
+import { DisgoverError } from '../../../../base/errors.js';
+import { checkHasList, whyLost } from '../../../readiness.js';
 import { jsonText, textOfJson } from '../../answer.js';
 import type { HttpDeps } from '../../deps.js';
 import type { AddRoute } from '../../dispatch.js';
@@ -80,6 +82,8 @@ export function addCatalogReads(add: AddRoute, deps: HttpDeps, catalog: () => Ca
         await nextChange(call, query, deps, [indexes, topic]);
         await update();
       }
+      const doubt = query.has('consistent') && whyLost(deps.lostMembers());
+      if (doubt) throw new DisgoverError('NOT_READY', doubt);
       const index = indexes.indexOf(topic);
       const key = JSON.stringify([path, name, SELECTING.map((parameter) => query.getAll(parameter))]);
       return jsonText(await cache.get(key, index, () => write(query, name)), indexHeaders(index));
@@ -87,8 +91,7 @@ export function addCatalogReads(add: AddRoute, deps: HttpDeps, catalog: () => Ca
   }
 
   function update(): Promise<void> {
-    const error = deps.whyNotReady();
-    if (error !== undefined) throw error;
+    checkHasList(deps);
     return catalog().update();
   }
 

@@ -66,6 +66,9 @@ function addressIn(fields: Fields): string | undefined {
 /** Weights of 1 are the default, and are left out. */
 function weightsIn(service: Fields): Pick<ServiceData, 'weight' | 'warningWeight'> {
   const given = service.take('Weights');
+  // Consul refuses it too. As a missing value, it would give the instance the calls that it was meant to be spared.
+  if (Object.entries(Object(given)).some(([name, value]) => /^passing$/i.test(name) && value === 0))
+    service.refuse('Weights.Passing must be greater than 0: use maintenance to drain an instance');
   if (isEmpty(given)) return {};
   const fields = new Fields(given, 'Weights.');
   const [passing = 1, warning = 0] = [fields.integer('Passing'), fields.integer('Warning')];

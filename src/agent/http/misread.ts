@@ -1,0 +1,58 @@
+// Refuses a put that the agent could store, but would not read as its client means it.
+
+import { DisgoverError, quote } from '../../base/errors.js';
+import { type ContactId, idOf } from '../../base/id/contact-id.js';
+import type { Contact, ContactInput } from '../../index.js';
+import { addressIn } from '../../resolve/endpoint.js';
+import { misplacedAddress } from '../../resolve/misplaced-address.js';
+import type { AgentDeps } from '../deps.js';
+import { type Entity, FIELDS } from './entity.js';
+
+type Deps = Pick<AgentDeps, 'node' | 'registry' | 'hasBuiltInArbiter'>;
+
+/** Stands in for the random id that the entity will get. */
+const ANY_ID = idOf('any');
+
+/** @throws DisgoverError `ERR_UNKNOWN_FIELD`, `ERR_BAD_FIELD`. */
+export function checkMeaning(deps: Deps, { contact, isSentBack }: Entity): void {
+  const id = (contact.id as ContactId | undefined) ?? ANY_ID;
+  // Inheriting them would not help: the edit takes the handle, so the service could no longer renew its lease.
+  if (isSentBack && deps.registry.hasTimers(id))
+    throw new DisgoverError(
+      'BAD_FIELD',
+      'this put would remove a ttl or checks, which a read does not show: send them too, or "checks": [] to remove both',
+    );
+  // The application's own arbiter may read any field.
+  if (!deps.hasBuiltInArbiter) return;
+  checkFields(deps, id, contact);
+  checkAddress(deps, id, contact);
+}
+
+/** The fields of a stored contact pass, so that its client can go on renewing it. */
+function checkFields({ registry }: Deps, id: ContactId, contact: ContactInput): void {
+  const others = Object.keys(contact).filter((name) => !FIELDS.includes(name));
+  if (others.length === 0) return;
+  const stored = registry.versionsOf(id).flatMap((version) => Object.keys(version));
+  const { data } = contact;
+  const isOfArbiter = (name: string) =>
+    registry.filledFields({ id, ...(data !== undefined && { data }) }).includes(name);
+  const unknown = others.find((name) => !stored.includes(name) && !isOfArbiter(name));
+  if (unknown === undefined) return;
+  throw new DisgoverError(
+    'UNKNOWN_FIELD',
+    `unknown field ${quote(unknown)}: an address and other values belong in data, as in "data": {"host": "10.0.0.7", "port": 80}; known: ${FIELDS.join(', ')}`,
+  );
+}
+
+/** An entity that has neither a service nor a port may be a plain value, and have addresses anywhere. */
+function checkAddress({ node, registry }: Deps, id: ContactId, given: ContactInput): void {
+  const isCalled = given.service !== undefined || Object(given.data).port !== undefined;
+  if (!isCalled || addressIn(given.data) !== undefined) return;
+  const field = misplacedAddress({ ...given, id, transport: node.contact.transport } as Contact);
+  if (field === undefined || registry.versionsOf(id).some((stored) => misplacedAddress(stored) === field))
+    return;
+  throw new DisgoverError(
+    'BAD_FIELD',
+    `${quote(field)} holds an address, but callers read only data.url, data.address and data.host: put the address to call in one of them`,
+  );
+}

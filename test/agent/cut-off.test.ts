@@ -1,0 +1,121 @@
+import { expect } from 'chai';
+import type { Machine } from '../support/agent-machines.js';
+import { dnsOf } from '../support/responders.js';
+import { outcome, put, remove, type Story, story } from '../support/simulated-agents.js';
+
+const instance = (service: string, host: string, more = {}) => ({
+  service,
+  data: { host, port: 80 },
+  ...more,
+});
+
+/** The addresses of a service, if the agent's own route, Consul's route and DNS agree on them. */
+async function hostsAt(machine: Machine, service: string): Promise<string[]> {
+  const own = (await machine.ask('GET', `/v1/services/${service}`)).json.instances ?? [];
+  const ofConsul = (await machine.ask('GET', `/v1/health/service/${service}?passing`)).json;
+  const { answers } = await dnsOf(machine.agent)(`${service}.service.disgover`, 'A');
+  const hosts = own.map(({ data }) => data.host).sort();
+  expect(ofConsul.map(({ Service }) => Service.Address)).to.have.members(hosts);
+  expect(answers.map(({ data }) => data)).to.have.members(hosts);
+  return hosts;
+}
+
+const warningsOf = async (machine: Machine) =>
+  ((await machine.ask('GET', '/v1/health')).json.warnings ?? []).map(({ kind }) => kind);
+
+/** `web` runs at a and b, and `cache` at c, which has then been cut off for a minute. */
+const cutOff = (tell: (story: Story, heal: () => void) => Promise<void>) =>
+  story(async (given) => {
+    const { world, a, b, c, sleep } = given;
+    await put(a, 'web-1', instance('web', '10.0.0.1'));
+    await put(b, 'web-2', instance('web', '10.0.0.2'));
+    await put(c, 'cache-1', instance('cache', '10.0.0.3'));
+    await sleep(2_000);
+    const heal = world.partition([a, b], [c]);
+    for (let seconds = 0; seconds < 60; seconds++) {
+      expect(await hostsAt(c, 'web'), `after ${seconds} s`).to.not.eql([]);
+      await sleep(1_000);
+    }
+    await tell(given, heal);
+  });
+
+describe('an agent that is cut off', () => {
+  it(
+    'keeps the instances of the others, which drop its own',
+    cutOff(async ({ a, c }) => {
+      expect(await hostsAt(c, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+      expect(await hostsAt(a, 'cache')).to.eql([]);
+      expect([await warningsOf(a), await warningsOf(c)]).to.eql([[], ['lost']]);
+      expect(outcome(await c.ask('GET', '/v1/health/service/web?consistent'))).to.equal('503 ERR_NOT_READY');
+      expect(outcome(await a.ask('GET', '/v1/health/service/web?consistent'))).to.equal(200);
+    }),
+  );
+
+  it(
+    'lists only its own instances of a service while it has any, even failing ones',
+    cutOff(async ({ c }) => {
+      await put(c, 'web-3', instance('web', '10.0.0.3'));
+      expect(await hostsAt(c, 'web')).to.eql(['10.0.0.3']);
+      await c.ask('PUT', '/v1/names/web-3/maintenance');
+      expect(await hostsAt(c, 'web')).to.eql([]);
+      await remove(c, 'web-3');
+      expect(await hostsAt(c, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+    }),
+  );
+
+  it(
+    'takes plain writes of a lost name, but no conditional ones',
+    cutOff(async ({ c }) => {
+      const moved = instance('web', '10.0.0.3');
+      expect(outcome(await put(c, 'web-1', moved, { 'if-none-match': '*' }))).to.equal('503 ERR_NOT_READY');
+      expect(outcome(await put(c, 'free', { data: 1 }, { 'if-none-match': '*' }))).to.equal(201);
+      expect(outcome(await put(c, 'web-1', moved))).to.be.below(300);
+      expect(await hostsAt(c, 'web')).to.eql(['10.0.0.3']);
+    }),
+  );
+
+  it(
+    'catches up without a gap when it is back',
+    cutOff(async ({ a, c, sleep }, heal) => {
+      await remove(a, 'web-1');
+      heal();
+      for (let tenths = 0; tenths < 900; tenths++) {
+        expect(await hostsAt(c, 'web')).to.not.eql([]);
+        await sleep(100);
+      }
+      expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([['10.0.0.2'], []]);
+    }),
+  );
+
+  it(
+    'drops the instances of members that it is told to forget',
+    cutOff(async ({ c }) => {
+      await c.ask('POST', '/v1/members/forget');
+      expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([[], []]);
+    }),
+  );
+
+  it(
+    'drops them after an hour @slow',
+    cutOff(async ({ c, sleep }) => {
+      await sleep(3_400_000);
+      expect(await hostsAt(c, 'web')).to.have.length(2);
+      await sleep(200_000);
+      expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([[], []]);
+    }),
+  );
+});
+
+describe('the survivor of three agents', () => {
+  for (const how of ['kill', 'close'] as const)
+    it(
+      `drops the instances of the others if their ports refuse connections after a ${how}`,
+      story(async ({ a, b, c, sleep }) => {
+        await put(a, 'web-1', instance('web', '10.0.0.1'));
+        await sleep(2_000);
+        await Promise.all([a.stop(how), b.stop(how)]);
+        await sleep(30_000);
+        expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([[], []]);
+      }),
+    );
+});

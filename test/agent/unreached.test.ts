@@ -1,0 +1,80 @@
+import { expect } from 'chai';
+import { AgentMachines } from '../support/agent-machines.js';
+import { outcome, put } from '../support/simulated-agents.js';
+
+const addressOf = (slot: number) => `memory://127.1.0.${slot + 1}:7000`;
+const READS = [
+  ...[
+    '/v1/contacts',
+    '/v1/contacts/AAAA',
+    '/v1/names/db',
+    '/v1/find/AAAA',
+    '/v1/services',
+    '/v1/services/web',
+  ],
+  ...['/v1/watch?wait=1s', '/registry/list', '/eureka/apps', '/v1/export/traefik', '/v1/catalog/services'],
+];
+
+/** Runs a story in which each machine starts with the seeds that `seeds` has for its slot. */
+const withSeeds = (tell: (world: AgentMachines, seeds: string[][]) => Promise<void>) => () => {
+  const seeds: string[][] = [];
+  const world = new AgentMachines((slot) => ({ seeds: seeds[slot] ?? [] }));
+  return world.runtime.run(() => tell(world, seeds));
+};
+
+describe('a new agent whose seed is down', () => {
+  it(
+    'answers no read of the list and no conditional write, until it has met the seed',
+    withSeeds(async (world, seeds) => {
+      seeds[0] = [addressOf(1)];
+      const agent = await world.add();
+      await world.runtime.sleep(600_000);
+      expect((await agent.ask('GET', '/v1/health')).json.message).to.include('--expect 1');
+      for (const path of READS)
+        expect(outcome(await agent.ask('GET', path)), path).to.equal('503 ERR_NOT_READY');
+      expect(outcome(await put(agent, 'db', {}, { 'if-none-match': '*' }))).to.equal('503 ERR_NOT_READY');
+      expect(outcome(await put(agent, 'db', {}))).to.equal(201);
+      for (const path of ['/v1/hosted', '/v1/members', '/v1/names/db/handle', '/v1/agent/services'])
+        expect(outcome(await agent.ask('GET', path)), path).to.equal(200);
+      await world.add();
+      await world.runtime.sleep(70_000);
+      expect(outcome(await agent.ask('GET', '/v1/names/db'))).to.equal(200);
+    }),
+  );
+});
+
+describe('an agent whose seeds are all new', () => {
+  const moved = (tell: (world: AgentMachines, seeds: string[][]) => Promise<void>) =>
+    withSeeds(async (world, seeds) => {
+      seeds[1] = seeds[2] = [addressOf(0)];
+      const [, , mover] = [await world.add(), await world.add(), await world.add()];
+      await world.runtime.sleep(10_000);
+      await mover.stop('close');
+      seeds[2] = [addressOf(3)];
+      await mover.start();
+      await world.runtime.sleep(120_000);
+      await tell(world, seeds);
+    });
+  const living = ({ cluster }) => cluster.members().filter(({ state }) => state === 'alive').length;
+
+  it(
+    'waits for them, and does not join the new cluster with its former one',
+    moved(async (world) => {
+      expect(outcome(await world.machines[2].ask('GET', '/v1/services'))).to.equal('503 ERR_NOT_READY');
+      await world.add();
+      await world.runtime.sleep(120_000);
+      expect(world.machines.map(living)).to.eql([2, 2, 2, 2]);
+    }),
+  );
+
+  it(
+    'still knows its former members if the old seeds are put back',
+    moved(async ({ machines: [seed, other, mover], runtime }, seeds) => {
+      await Promise.all([seed.stop('close'), mover.stop('close')]);
+      seeds[2] = [addressOf(0)];
+      await mover.start();
+      await runtime.sleep(10_000);
+      expect([other, mover].map(living)).to.eql([2, 2]);
+    }),
+  );
+});

@@ -1,0 +1,83 @@
+// Steps that ask what an agent can know: simultaneous conditional writes, and reads at an agent that is cut off. Each begins
+// after a calm time, so that only one outcome is right. They use names of their own, and remove them again.
+
+import assert from 'node:assert/strict';
+import type { Machine } from '../../support/agent-machines.js';
+import { dnsOf } from '../../support/responders.js';
+import { changes, isolate } from './changes.js';
+import { calmDown } from './losses.js';
+import type { AgentScene } from './scene.js';
+import type { Action } from './writes.js';
+
+/** Long enough for an agent to declare all others dead. */
+const CUT_MS = 90_000;
+
+/** The registrations of an agent in maintenance are not listed. */
+const serving = ({ agents, model }: AgentScene) =>
+  agents.filter(({ slot }) => !model.agentMaintenance.has(slot));
+
+export const race: Action = async (scene, _choose, value) => {
+  await calmDown(scene);
+  const [writers, path] = [serving(scene), `/v1/names/race-${value}`];
+  if (writers.length < 2) return;
+  let condition: Record<string, string> = { 'if-none-match': '*' };
+  let winner: Machine | undefined;
+  for (let round = 0; round < 3; round++) {
+    const bodyOf = ({ slot }: Machine) => ({ data: { priority: round, slot } });
+    const answers = await Promise.all(writers.map((one) => one.ask('PUT', path, bodyOf(one), condition)));
+    const statuses = answers.map(({ status }) => status);
+    scene.note(undefined, `race ${JSON.stringify(condition)} → ${statuses}`);
+    assert.equal(
+      statuses.filter((status) => status === 412).length,
+      writers.length - 1,
+      `${statuses} in a race`,
+    );
+    const index = statuses.findIndex((status) => status < 300);
+    assert(index >= 0, `a race has no winner: ${answers.map(({ json }) => json.message)}`);
+    winner = writers[index];
+    condition = { 'if-match': answers[index]?.headers.get('etag') as string };
+  }
+  await winner?.ask('DELETE', path);
+};
+
+export const isolation: Action = async (scene, choose, value) => {
+  await calmDown(scene);
+  const [host, ...others] = serving(scene);
+  const reader = choose(others);
+  if (host === undefined || reader === undefined) return;
+  const service = `far-${value}`;
+  const put = (machine: Machine, port: number, headers = {}) =>
+    machine.ask(
+      'PUT',
+      `/v1/names/${service}-${port}`,
+      { service, data: { address: `10.0.0.1:${port}` } },
+      headers,
+    );
+  const portsAt = async (machine: Machine) =>
+    (await machine.ask('GET', `/v1/services/${service}`)).json.instances.map(
+      ({ data }: { data: { address: string } }) => Number(data.address.split(':')[1]),
+    );
+  await put(host, 1);
+  await scene.sleep(2_000);
+  isolate(scene, reader);
+  for (let ms = 0; ms < CUT_MS; ms += 3_000) {
+    await scene.sleep(3_000);
+    assert.deepEqual(await portsAt(reader), [1], 'an agent that is cut off drops a running instance');
+  }
+  assert.equal(
+    (await dnsOf(reader.agent)(`${service}.service.disgover`, 'SRV')).answers.length,
+    1,
+    'so does its DNS',
+  );
+  assert.equal((await reader.ask('GET', `/v1/health/service/${service}?consistent`)).status, 503);
+  assert.equal((await put(reader, 1, { 'if-none-match': '*' })).status, 503, 'a lost name counts as free');
+  await put(reader, 2);
+  assert.deepEqual(await portsAt(reader), [2], 'a lost instance is listed beside a reachable one');
+  await reader.ask('DELETE', `/v1/names/${service}-2`);
+  await changes.heal(scene);
+  for (let ms = 0; ms < 20_000; ms += 500) {
+    assert.deepEqual(await portsAt(reader), [1], 'an instance is missing when the agents meet again');
+    await scene.sleep(500);
+  }
+  await host.ask('DELETE', `/v1/names/${service}-1`);
+};
