@@ -3,6 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import { ControlView } from './control.js';
 import { Details } from './details.js';
+import type { Found } from './empty.js';
 import { HealthView } from './health.js';
 import { ListView } from './list-view.js';
 import type { Live } from './live.js';
@@ -27,12 +28,12 @@ export function App({ live, place }: AppProps) {
   const { view, query, item } = route;
   const { type } = live.connection;
   const { lists } = live.listing;
-  const found = {
+  const found = withoutNeedlessGuesses({
     members: search(lists.members, query),
     services: search(lists.services, query),
     contacts: search(lists.contacts, query),
     failing: search(lists.failing, query),
-  };
+  });
   const isTroubled = live.health !== undefined && live.health.status !== 'ok';
   const state = (isTroubled ? live.health?.status : live.health?.state) ?? '–';
   const critical = found.failing.items.filter(({ health }) => health?.status === 'critical').length;
@@ -88,6 +89,17 @@ export function App({ live, place }: AppProps) {
       )}
     </div>
   );
+}
+
+/** Similar names help with a typo. If any list has a match, the words are none. */
+function withoutNeedlessGuesses(found: Found): Found {
+  const all = Object.entries(found);
+  if (all.every(([, { isAlike }]) => isAlike)) return found;
+  const exact = all.map(([view, findings]) => [
+    view,
+    findings.isAlike ? { ...findings, items: [] } : findings,
+  ]);
+  return Object.fromEntries(exact);
 }
 
 interface TabProps {

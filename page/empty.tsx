@@ -1,17 +1,35 @@
 // Suggestions for empty lists.
 
 import { idOfName } from '../src/base/id/name.js';
+import type { Health } from '../src/client/index.js';
 import type { ContactItem, MemberItem, ServiceItem } from './listing.js';
 import { hrefOf, listed } from './route.js';
 import type { Findings } from './search.js';
 import { counted } from './text.js';
 
-export function Alone({ addresses }: { readonly addresses: readonly string[] }) {
-  const [address = 'tcp://HOST:PORT'] = addresses;
+interface AloneProps {
+  readonly addresses: readonly string[];
+  readonly health: Health;
+}
+
+export function Alone({
+  addresses: [address = 'tcp://HOST:PORT'],
+  health: { group, hasSecret },
+}: AloneProps) {
+  const isLocal = /\/\/(?:127\.|\[::1\]|localhost:)/.test(address);
+  const flags = [
+    `--seed ${address}`,
+    !isLocal && '--listen tcp://OWN-ADDRESS:6742',
+    group && `--group ${/^[\w.-]+$/.test(group) ? group : `'${group.replaceAll("'", "'\\''")}'`}`,
+    hasSecret ? '--secret-file FILE' : !isLocal && '--secret-file none',
+    isLocal && '--http 127.0.0.1:0',
+  ];
   return (
     <div class="empty">
-      <p>This agent is alone. Start another one that joins it:</p>
-      <Command text={`disgover agent --seed ${address} --http 127.0.0.1:0`} />
+      <p>
+        This agent is alone. Start another one that joins it{hasSecret && ', with the file of its secret'}:
+      </p>
+      <Command text={`disgover agent ${flags.filter(Boolean).join(' ')}`} />
     </div>
   );
 }

@@ -42,7 +42,7 @@ export function ListView({ view, found, live, place }: ListViewProps) {
           Nothing here contains “<bdi>{route.query.trim()}</bdi>”. These names are similar:
         </p>
       )}
-      {!live.isFilled ? null : !isEmpty ? (
+      {!live.isFilled && !(view === 'members' && live.hasMembers) ? null : !isEmpty ? (
         <>
           {view === 'members' && <MemberList rows={rows} lists={lists} route={route} me={live.health?.id} />}
           {view === 'services' && <ServiceList rows={found.services.items} lists={lists} route={route} />}
@@ -62,7 +62,9 @@ export function ListView({ view, found, live, place }: ListViewProps) {
       {view === 'members' &&
         lists.members.length === 1 &&
         live.control?.guests.length === 0 &&
-        !isOutside && <Alone addresses={lists.members[0]?.addresses ?? []} />}
+        live.health?.status === 'ok' && (
+          <Alone addresses={lists.members[0]?.addresses ?? []} health={live.health} />
+        )}
       {view === 'members' && <Lately news={news} />}
     </main>
   );

@@ -188,7 +188,7 @@ export function contactItem({ [HOST_KEY]: _key, ...contact }: Contact, health?: 
   const endpoint = reached === undefined ? '' : visible(targetOf(reached));
   const fields = fieldsOf(data);
   const called = isNamed ? label : endpoint || label;
-  const words = [id, service ?? '', ...fields.map((field) => field.join(' ')), ...addresses];
+  const words = [id, service ?? '', endpoint, ...fields.map((field) => field.join(' ')), ...addresses];
   const text = folded([...words, ...Object.values(health ?? {})].join('\n'));
   const item = { id, label, isNamed, called, title: folded(label), text };
   return { ...item, contact, service, fields, addresses, endpoint, health };
@@ -209,7 +209,8 @@ export function troubleOf(items: readonly ContactItem[]): readonly string[] {
 
 function serviceItem([id, instances]: [string, readonly ContactItem[]]): ServiceItem {
   const label = visible(id);
-  return { id, label, isNamed: true, called: label, title: folded(label), text: '', instances };
+  const text = folded(instances.map(({ endpoint }) => endpoint).join('\n'));
+  return { id, label, isNamed: true, called: label, title: folded(label), text, instances };
 }
 
 /** Data that is not an object becomes one field without a name. */

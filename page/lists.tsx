@@ -21,6 +21,8 @@ interface ListProps<Row> {
 
 /** Number of instances that a row of the services shows. */
 const SOME = 4;
+/** The characters at the end of a long name that are always shown. */
+const KEPT_END = 10;
 
 export function MemberList({
   rows,
@@ -54,7 +56,7 @@ export function MemberList({
 
 export function ServiceList({ rows, lists, route }: ListProps<ServiceItem>) {
   const columns: Column<ServiceItem>[] = [
-    { title: 'Service', name: 'label', cell: ({ label }) => <bdi>{label}</bdi> },
+    { title: 'Service', name: 'label', cell: ({ label }) => <Name text={label} /> },
     { title: 'Instances', name: 'count', cell: ({ instances }) => grouped(instances.length) },
     {
       title: 'At',
@@ -81,7 +83,7 @@ export function ServiceList({ rows, lists, route }: ListProps<ServiceItem>) {
 /** Instances with a random id are shown by their address. */
 export function InstanceList({ rows, lists }: Omit<ListProps<ContactItem>, 'route'>) {
   const columns: Column<ContactItem>[] = [
-    { title: 'Instance', name: 'label', cell: (item) => <bdi>{item.called}</bdi> },
+    { title: 'Instance', name: 'label', cell: (item) => <Name text={item.called} /> },
     { title: 'Data', name: 'summary', cell: (item) => <Fields item={item} /> },
     { title: 'Hosted by', name: 'address', cell: (item) => <Host item={item} lists={lists} /> },
   ];
@@ -90,8 +92,12 @@ export function InstanceList({ rows, lists }: Omit<ListProps<ContactItem>, 'rout
 
 export function ContactList({ rows, lists, route }: ListProps<ContactItem>) {
   const columns: Column<ContactItem>[] = [
-    { title: 'Contact', name: 'label', cell: (item) => <Label item={item} /> },
-    { title: 'Service', name: 'service', cell: ({ service }) => <bdi>{service}</bdi> },
+    {
+      title: 'Contact',
+      name: 'label',
+      cell: (item) => (item.isNamed ? <Name text={item.label} /> : <Label item={item} />),
+    },
+    { title: 'Service', name: 'service', cell: ({ service }) => <Name text={service ?? ''} /> },
     { title: 'Data', name: 'summary', cell: (item) => <Fields item={item} /> },
     { title: 'Hosted by', name: 'address', cell: (item) => <Host item={item} lists={lists} /> },
   ];
@@ -100,8 +106,8 @@ export function ContactList({ rows, lists, route }: ListProps<ContactItem>) {
 
 export function FailingList({ rows, lists, route }: ListProps<ContactItem>) {
   const columns: Column<ContactItem>[] = [
-    { title: 'Contact', name: 'label', cell: (item) => <bdi>{item.called}</bdi> },
-    { title: 'Service', name: 'service', cell: ({ service }) => <bdi>{service}</bdi> },
+    { title: 'Contact', name: 'label', cell: (item) => <Name text={item.called} /> },
+    { title: 'Service', name: 'service', cell: ({ service }) => <Name text={service ?? ''} /> },
     { title: 'Status', name: 'state', cell: ({ health }) => health && <State state={health.status} /> },
     { title: 'Reason', name: 'summary', cell: ({ health }) => <bdi>{visible(health?.reason ?? '')}</bdi> },
     { title: 'Hosted by', name: 'address', cell: (item) => <Host item={item} lists={lists} /> },
@@ -129,6 +135,18 @@ function Host({ item, lists }: { readonly item: ContactItem; readonly lists: Lis
 /** The name, or the id in its own style. */
 export function Label({ item: { label, isNamed } }: { readonly item: Pick<Item, 'label' | 'isNamed'> }) {
   return <bdi class={isNamed ? '' : 'id'}>{label}</bdi>;
+}
+
+/** Long names often differ only at their end, so a name that does not fit loses its middle. */
+function Name({ text }: { readonly text: string }) {
+  const characters = [...text];
+  if (characters.length <= 2 * KEPT_END) return <bdi>{text}</bdi>;
+  return (
+    <bdi class="long-name" title={text} role="img" aria-label={text}>
+      <span>{characters.slice(0, -KEPT_END).join('')}</span>
+      {characters.slice(-KEPT_END).join('')}
+    </bdi>
+  );
 }
 
 /** A text that wraps anywhere but within a port. */

@@ -26,21 +26,27 @@ export class Live {
   control: Control | undefined;
   /** Whether the lists have arrived. They may be empty. */
   isFilled = false;
+  /** Whether the members have arrived without the other lists. */
+  hasMembers = false;
   readonly #onChange: () => void;
   /** The number of the last change. */
   #last: number | undefined;
-  /** When the page stopped following because it was hidden. */
-  #leftAt: number | undefined;
+  /** When the agent has last responded, or the page has stopped following because it was hidden. */
+  #heardAt = Date.now();
+  /** The stream of changes is open, but the agent does not respond. */
+  #isStalled = false;
   #isDrawn = true;
   #nextAt = 0;
 
   /** `onChange` is called at most every `PAUSE_MS`. */
   constructor(onChange: () => void) {
     this.#onChange = onChange;
-    this.client = clientWith(sessionStorage.getItem(TOKEN) ?? undefined);
-    this.#follow();
+    this.client = clientWith(undefined);
+    const token = sessionStorage.getItem(TOKEN);
+    if (token === null) this.#follow();
+    else queueMicrotask(() => this.useToken(token));
     setInterval(() => {
-      if (this.connection.type === 'live' && !document.hidden) this.#askHealth();
+      if (this.connection.type !== 'refused' && !document.hidden) this.#askHealth();
     }, HEALTH_MS);
   }
 
@@ -58,8 +64,14 @@ export class Live {
 
   /** Stores the token until the tab is closed. */
   useToken(token: string): void {
+    try {
+      this.client = clientWith(token);
+    } catch {
+      const reason =
+        'A token has only visible ASCII characters. This one has others, such as a space or a curly quote.';
+      return this.#become({ type: 'refused', reason });
+    }
     sessionStorage.setItem(TOKEN, token);
-    this.client = clientWith(token);
     this.#become({ type: 'connecting' });
     this.#follow();
   }
@@ -84,11 +96,12 @@ export class Live {
         for await (const change of changes) {
           this.listing.apply(change);
           this.#last = change.number;
+          this.#heardAt = Date.now();
           this.isFilled = true;
           if (change.type === 'control') this.#askHealth();
           this.#draw();
         }
-        this.#leftAt = Date.now();
+        if (!this.#isStalled) this.#heardAt = Date.now();
       } catch (error) {
         if (error instanceof AgentError && (error.status === 401 || error.status === 403))
           return this.#become({ type: 'refused', reason: hasToken ? error.message : undefined });
@@ -100,25 +113,44 @@ export class Live {
     }
   }
 
+  /** Also notices an agent that is frozen or cut off, whose stream of changes stays open and silent. */
   async #askHealth(): Promise<void> {
-    // A failure is reported by the connection that follows the changes.
-    [this.health, this.control] = await Promise.all([
-      this.client.health().catch(() => this.health),
-      this.client.control().catch(() => this.control),
+    const call = { signal: AbortSignal.timeout(HEALTH_MS) };
+    const [health, control] = await Promise.all([
+      this.client.health(call).catch(() => undefined),
+      this.client.control(call).catch(() => this.control),
     ]);
+    this.health = health ?? this.health;
+    this.control = control;
+    if (health !== undefined) this.#heardAt = Date.now();
+    if (health !== undefined && this.#isStalled) this.#become({ type: 'live' });
+    else if (health === undefined && call.signal.aborted && this.connection.type === 'live') {
+      this.#lose(undefined);
+      this.#isStalled = true;
+    }
+    // An agent without the list sends no changes, but knows its members.
+    if (health?.status === 'waiting' && this.connection.type === 'lost') await this.#askMembers();
     this.#draw();
+  }
+
+  async #askMembers(): Promise<void> {
+    const { members } = (await this.client.members().catch(() => undefined)) ?? {};
+    if (members === undefined || this.connection.type !== 'lost') return;
+    for (const member of members) this.listing.apply({ type: 'member', member, number: 0 });
+    this.hasMembers = true;
   }
 
   #lose(error: unknown): void {
     const { connection } = this;
-    // If the page was hidden, its content dates from the time when it stopped following.
-    const heardAt = connection.type === 'connecting' ? this.#leftAt : undefined;
-    const since = connection.type === 'lost' ? connection.since : (heardAt ?? Date.now());
+    const since = connection.type === 'lost' ? connection.since : this.#heardAt;
     this.#become({ type: 'lost', since, reason: error instanceof AgentError ? error.message : undefined });
+    if (error instanceof AgentError && error.code === 'ERR_NOT_READY' && connection.type !== 'lost')
+      this.#askHealth();
   }
 
   #become(connection: Connection): void {
     this.connection = connection;
+    this.#isStalled = false;
     this.#draw();
   }
 

@@ -6,11 +6,13 @@ import { clock, visible } from './text.js';
 export function Status({ live }: { readonly live: Live }) {
   const { connection, name, isFilled, health } = live;
   const isDegraded = connection.type === 'live' && health?.control === 'degraded';
-  const trouble = connection.type === 'live' && health ? troubles[health.status] : undefined;
+  const isWaiting =
+    connection.type === 'lost' && connection.reason !== undefined && health?.status === 'waiting';
+  const trouble = (connection.type === 'live' || isWaiting) && health ? troubles[health.status] : undefined;
   return (
     <p class="status" role="status">
-      <bdi>{name}</bdi> <strong>{wordFor(connection)}</strong>
-      {connection.type === 'lost' && (
+      <bdi>{name}</bdi> <strong>{isWaiting ? 'waiting' : wordFor(connection)}</strong>
+      {connection.type === 'lost' && !isWaiting && (
         <>
           {connection.reason !== undefined && ` ${connection.reason}.`}
           {isFilled && ' The page shows the state of that time.'} Trying again.
@@ -36,7 +38,7 @@ export function Status({ live }: { readonly live: Live }) {
 }
 
 const troubles: Readonly<Record<string, string>> = {
-  waiting: 'This agent is not ready, and its lists may be incomplete.',
+  waiting: 'This agent is not ready, and lists no contacts until it is.',
   'read-only': 'This agent cannot store, and refuses writes.',
   young: 'This keeper does not count for new claims yet. Reads and writes work.',
 };

@@ -49,7 +49,8 @@ export function HopsPart() {
       <p class="lead">
         On average, a hop more than halves the distance, so hops grow only with the logarithm of the number of
         nodes. A larger <i>k</i> saves hops, and costs larger tables and more copies. A larger <i>alpha</i>{' '}
-        gets past slow nodes, and costs requests. Each chart is a new network and a hundred lookups.
+        gets past slow nodes, and costs requests. Each chart is a new network and a hundred lookups. A node
+        that holds the contact itself needs no hop.
       </p>
       <div class="thirds">
         {sliders.map(({ name, meaning, ...range }) => (
@@ -89,8 +90,8 @@ const titleOf = ({ nodes, k, alpha }: Settings) => `${nodes} nodes, k = ${k}, al
 function Chart({ run, mostHops }: { readonly run: Distribution; readonly mostHops: number }) {
   const { counts, missed, meanResponses, meanContacts } = run;
   const rows = Array.from(
-    { length: mostHops },
-    (_, index) => [counted(index + 1, 'hop'), counts[index + 1] ?? 0] as const,
+    { length: mostHops + 1 },
+    (_, hops) => [counted(hops, 'hop'), counts[hops] ?? 0] as const,
   );
   const mean =
     counts.reduce((sum, count, hops) => sum + count * hops, 0) /

@@ -18,7 +18,8 @@ export function LookupPart({ session }: Pick<Props, 'session'>) {
   const onSubmit = (event: SubmitEvent) => {
     event.preventDefault();
     const name = new FormData(event.target as HTMLFormElement).get('name') as string;
-    void (event.submitter?.id === 'register' ? session.register(name) : session.find(name));
+    if (event.submitter?.id === 'register') void session.register(name);
+    else void session.find(name).then(() => session.notice ?? showSteps());
   };
   return (
     <section id="lookup" tabIndex={-1} aria-label="A lookup">
@@ -61,6 +62,12 @@ export function LookupPart({ session }: Pick<Props, 'session'>) {
       )}
     </section>
   );
+}
+
+/** On a narrow screen, the steps are below the drawing. */
+function showSteps(): void {
+  const panel = document.querySelector('#lookup .panel');
+  if (panel !== null && panel.getBoundingClientRect().top > 0.75 * innerHeight) panel.scrollIntoView();
 }
 
 function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props) {

@@ -32,6 +32,8 @@ export class Session {
   readonly #onChange: () => void;
   /** Is ahead of `selected` while the contacts are on their way. */
   #selectedId: string | undefined;
+  /** The name that was last registered or looked for. */
+  #name = FIRST_NAME;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(onChange: () => void) {
@@ -54,15 +56,16 @@ export class Session {
     return this.#act(async () => this.#begin(await this.#engine.call('find', name, this.#asker)));
   }
 
-  /** Repeats the last lookup without the cache. */
+  /** Looks the last name up without the cache. */
   lookUpAgain(asker = this.#asker): Promise<void> {
-    const name = this.lookup?.name ?? FIRST_NAME;
+    const name = this.#name;
     return this.#act(async () => this.#begin(await this.#engine.call('lookUp', name, asker)));
   }
 
   register(name: string): Promise<void> {
     return this.#act(async () => {
       const host = nameOf(await this.#engine.call('register', name, this.#asker));
+      this.#name = name;
       this.isOutdated = true;
       this.notice = {
         text: `${host} has registered the name at the closest nodes that it reaches. Now find it.`,
@@ -100,6 +103,7 @@ export class Session {
   async #begin(lookup: Lookup): Promise<void> {
     await this.#select(this.#selectedId ?? lookup.asker);
     this.lookup = lookup;
+    this.#name = lookup.name;
     this.isOutdated = false;
     this.show(matchMedia('(prefers-reduced-motion: reduce)').matches ? lookup.steps.length : 1, true);
   }

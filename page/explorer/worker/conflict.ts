@@ -47,6 +47,7 @@ export async function settle({ arbiter, source, inputs }: Conflict, onAlive: () 
   try {
     warning =
       brokenLawOf((a, b) => chosen.arbiter(structuredClone(a), structuredClone(b)), contacts) ??
+      failureWithoutIncumbent(chosen.arbiter, contacts[0] as Contact) ??
       untriedMergeOf(chosen.arbiter, contacts);
   } catch (error) {
     throw new Error(`The arbiter has failed: ${error}`);
@@ -90,6 +91,15 @@ function brokenLawOf(arbiter: ArbiterFunction, contacts: readonly Contact[]): st
   if (contacts.some((contact) => differs(arbiter(result, contact))))
     return 'Nodes may disagree: the result changes when a contact arrives again.';
   return undefined;
+}
+
+function failureWithoutIncumbent(arbiter: ArbiterFunction, candidate: Contact): string | undefined {
+  try {
+    arbiter(undefined, structuredClone(candidate));
+    return undefined;
+  } catch (error) {
+    return `The arbiter fails if there is no incumbent, and must return the candidate then: ${error}`;
+  }
 }
 
 /** That the laws hold for other contacts says nothing about the merge of two sets. */

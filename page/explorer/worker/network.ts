@@ -2,7 +2,7 @@
 
 import { type Contact, type Disgover, idOf, type LookupStep } from 'disgover';
 import { bandsAround } from '../../key-space/keys.js';
-import { Simulation } from './simulation.js';
+import { PORT, Simulation } from './simulation.js';
 
 export interface Settings {
   readonly nodes: number;
@@ -102,10 +102,11 @@ export class Network {
   async lookUp(name: string, asker: string): Promise<Lookup> {
     if (idOf(name) === asker) throw new Error(`${name} is the node that asks. Look for another one.`);
     const { steps, found } = await this.#simulation.run(this.#node(asker).trace({ name }));
-    // A trace asks only other nodes, but the asker may be the last holder.
-    const own = found
-      ? undefined
-      : await this.#simulation.run(this.#node(asker).find({ name }, { fresh: true })).catch(() => undefined);
+    // A trace asks only other nodes, but the asker may be the last holder. Nor does it update the cache.
+    const needsFind = !found || this.#finders.get(name)?.has(asker);
+    const own = needsFind
+      ? await this.#simulation.run(this.#node(asker).find({ name }, { fresh: true })).catch(() => undefined)
+      : undefined;
     return { ...this.#question(name, asker), steps, ...this.#withHost(found ?? own) };
   }
 
@@ -139,9 +140,12 @@ export class Network {
     for (let index = 0; index < LOOKUPS; index++) {
       const name = `name-${Math.floor(index / LOOKUPS_OF_A_NAME)}`;
       if (!this.#holders.has(name)) await this.register(name);
-      const { steps } = await this.lookUp(name, this.#simulation.choose(this.#living));
+      const asker = this.#simulation.choose(this.#living);
+      // As in `disgover hops`, a holder needs no request.
+      const isHolder = this.#holders.get(name)?.includes(asker);
+      const steps = isHolder ? [] : (await this.lookUp(name, asker)).steps;
       const hops = steps.at(-1)?.hop ?? 0;
-      if (steps.at(-1)?.found === undefined) missed++;
+      if (!isHolder && steps.at(-1)?.found === undefined) missed++;
       else counts[hops] = (counts[hops] ?? 0) + 1;
       responses += steps.length;
     }
@@ -166,7 +170,7 @@ export class Network {
       while (strangers.length > 0 && ids.length - strangers.length < this.#settings.k) {
         const next = this.#simulation.choose(strangers);
         strangers = strangers.filter((id) => id !== next);
-        await node.ping(this.#node(next).contact);
+        await node.ping(`memory://${this.#node(next).contact.transport?.host}:${PORT}`);
       }
     }
   }

@@ -36,6 +36,8 @@ const modules: Record<string, object> = {
   'disgover/transports/tcp': { tcp() {} },
 };
 
+/** The lines that `new Function` adds. */
+const LINES_BEFORE_BODY = 2;
 const PARTS = ['arbiter', 'arbiterDefaults', 'arbiterAdmission', 'arbiterParts'];
 /** An expression needs no imports. */
 const scope = Object.assign(
@@ -78,23 +80,36 @@ function compile(source: string): () => Promise<unknown> {
   try {
     return withBody(bodyOfModule(source));
   } catch (error) {
-    throw new Error(`The arbiter does not compile: ${error}`);
+    throw new Error(`The arbiter does not compile: ${error}${lineOf(error, source)}`);
   }
+}
+
+/** A syntax error has no line of its own in all browsers, but the event that reports it has. */
+function lineOf(error: unknown, source: string): string {
+  let line = 0;
+  const read = (event: ErrorEvent) => {
+    event.preventDefault();
+    line = event.lineno - LINES_BEFORE_BODY;
+  };
+  addEventListener('error', read, { once: true });
+  reportError(error);
+  // A missing brace is noticed only after the text.
+  return line > 0 ? `, in line ${Math.min(line, source.trimEnd().split('\n').length)}` : '';
 }
 
 function bodyOfModule(source: string): string {
   const statements = source
     .replace(
-      /^\s*import\s*(?:\*\s*as\s)?([\w\s,{}$]+?)\s*from\s*(['"].+?['"])/gm,
+      /^[ \t]*import\s*(?:\*\s*as\s)?([\w\s,{}$]+?)\s*from\s*(['"].+?['"])/gm,
       (_, names: string, path) => `const ${names.replace(/\sas\s/g, ': ')} = require(${path});`,
     )
-    .replace(/^\s*export\s+default\b/m, ';module.exports =')
+    .replace(/^[ \t]*export\s+default\b/m, ';module.exports =')
     .replace(
-      /^\s*export\s*(\{[^}]*\})/gm,
+      /^[ \t]*export\s*(\{[^}]*\})/gm,
       (_, names: string) =>
         `;module.named = { ...module.named, ...${names.replace(/(\w+)\s+as\s+(\w+)/g, '$2: $1')} };`,
     )
-    .replace(/^\s*export\s/gm, ';');
+    .replace(/^[ \t]*export\s/gm, ';');
   const declared = PARTS.map((name) => `${name}: typeof ${name} === 'undefined' ? undefined : ${name}`);
   return `${statements}\n;return module.exports ?? { ${declared}, ...module.named };`;
 }

@@ -4,7 +4,7 @@
 import { Disgover, type DisgoverOptions, idOf, type Runtime, type Timer } from 'disgover';
 import { type Attach, Hub, type MemoryNetwork, memory, type Wire } from 'disgover/transports/memory';
 
-const PORT = 6742;
+export const PORT = 6742;
 const MAX_RUN_MS = 120_000;
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 

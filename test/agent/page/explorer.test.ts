@@ -10,6 +10,7 @@ import { importArbiter } from '../../support/import-arbiter.js';
 import { sample } from '../../support/manual.js';
 import { needs } from '../../support/needs.js';
 import { readInRoot } from '../../support/programs.js';
+import { until } from '../../support/until.js';
 import { start } from '../http/running-agent.js';
 
 const markup = '<img src=x onerror=alert(1)>';
@@ -123,6 +124,16 @@ describe('the explorer', () => {
     await page.getByText('Found in the cache').waitFor();
   });
 
+  it('looks up the name that was last registered, from a chosen node', async () => {
+    await page.getByLabel('Name', { exact: true }).fill('cart');
+    await press('Register');
+    await page.getByText('has registered the name').waitFor();
+    await page.locator(`#lookup [data-id="${btoa('n9')}"]`).click();
+    await page.getByText('Inside n9').waitFor();
+    await press('Look up from here');
+    await page.getByText('looks for cart').waitFor();
+  });
+
   it('says how long a name may be', async () => {
     await page.getByLabel('Name', { exact: true }).fill('n'.repeat(300));
     await press('Find');
@@ -166,6 +177,27 @@ describe('the explorer', () => {
     await page.getByText(`Inside ${host}:`).waitFor();
     await press('Kill it, and look up again');
     await page.getByText(`Its host ${host} is dead.`).waitFor();
+  });
+
+  it('finds the new host of a name after a lookup has skipped the cache', async () => {
+    const host = () => page.locator('.outcome .host button').textContent();
+    await find('moving');
+    const former = (await host()) as string;
+    await press(former);
+    await page.getByText(`Inside ${former}:`).waitFor();
+    await press('Kill it, and look up again');
+    await page.getByText(`Its host ${former} is dead.`).waitFor();
+    await press('Register');
+    await page.getByText('has registered the name').waitFor();
+    await press('Find');
+    await page.getByText('Found in the cache').waitFor();
+    await press('Skip the cache');
+    await page.getByText(/Found in \d hop/).waitFor();
+    const current = await host();
+    expect(current).to.not.equal(former);
+    await press('Find');
+    await page.getByText('Found in the cache').waitFor();
+    expect(await host()).to.equal(current);
   });
 
   it('settles a conflict with the vector clock and with the G-Set', async () => {
@@ -266,12 +298,14 @@ describe('the explorer', () => {
   for (const [source, message] of [
     ["import rule from './rule.mjs';", 'cannot import ./rule.mjs'],
     ['(a, b) => {', 'does not compile: SyntaxError'],
+    ['function arbiter(a, b) {\n  return a +;\n}', 'in line 2'],
+    ['(a, b) => (a.data.priority > b.data.priority ? a : b)', 'fails if there is no incumbent'],
     [`() => { throw new Error('${markup}') }`, `has failed: Error: ${markup}`],
     ['(a, b) => b', 'which contact arrives first'],
     ['(a, b) => ({ ...b, data: { priority: (a?.data.priority ?? 0) + b.data.priority } })', 'arrives again'],
     ['() => { for (;;); }', 'has not returned'],
   ] as const)
-    it(`shows the mistake in ${source}`, async () => {
+    it(`shows the mistake in ${source.replaceAll('\n', '')}`, async () => {
       await page.getByLabel('G-Set').check();
       await page.getByLabel('Your own').check();
       await page.getByLabel('Your arbiter').fill(source);
@@ -289,9 +323,29 @@ describe('the explorer', () => {
       await page.getByRole('slider', { name, exact: true }).fill(value);
     const small = await countsOf('25 nodes, k = 8, alpha = 3');
     for (const counts of [large, small]) expect(counts.reduce((sum, count) => sum + count)).to.equal(100);
+    // A holder needs no hop.
     expect(small[0]).to.be.above(2 * (large[0] as number));
     await page.getByRole('slider', { name: 'k', exact: true }).fill('2');
     await countsOf('25 nodes, k = 2, alpha = 2');
+  });
+
+  it('agrees with `disgover hops` on 300 nodes with k = 20', async () => {
+    for (const [name, value] of Object.entries({ nodes: '300', k: '20', alpha: '3' }))
+      await page.getByRole('slider', { name, exact: true }).fill(value);
+    const chart = part('Hops').getByRole('table', { name: '300 nodes, k = 20, alpha = 3' });
+    await chart.waitFor();
+    const counts = (await chart.getByRole('cell').allTextContents()).map(Number);
+    expect(counts.reduce((sum, count, hops) => sum + count * hops, 0) / 100).to.be.closeTo(0.96, 0.15);
+  });
+
+  it('moves to the result of a find on a phone', async () => {
+    await page.setViewportSize({ width: 360, height: 800 });
+    await find('phone');
+    const outcome = page.getByText(/Found in \d hop/);
+    await until(async () => {
+      const { y = -1 } = (await outcome.boundingBox()) ?? {};
+      return y >= 0 && y < 800;
+    });
   });
 
   it('shows markup in a name as text, and fits a phone', async () => {

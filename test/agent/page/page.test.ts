@@ -8,6 +8,7 @@ import type { Browser, Page } from 'playwright-core';
 import type { Agent } from '../../../src/agent/index.js';
 import { idOf } from '../../../src/index.js';
 import { tcp } from '../../../transports/tcp/index.js';
+import { SECRET } from '../../support/agents.js';
 import { launchChromium } from '../../support/chromium.js';
 import { freePort } from '../../support/free-port.js';
 import { needs } from '../../support/needs.js';
@@ -297,6 +298,77 @@ describe('the page of an agent', () => {
       await page.getByRole('status').getByText('The control plane is degraded.').waitFor();
     } finally {
       await agent.close();
+    }
+  });
+
+  it('says what is wrong with a mistyped token, and asks again, also after a reload', async () => {
+    const guarded = await start({ http: { tokens: [{ token, scopes: ['read'] }] } });
+    try {
+      await page.goto(guarded.http);
+      for (const mistyped of [`“${token}”`, token.replace('-', ' ')]) {
+        await page.getByLabel('Token').fill(mistyped);
+        await page.keyboard.press('Enter');
+        await page.getByText('only visible ASCII characters').waitFor();
+        await page.reload();
+      }
+      await page.getByLabel('Token').fill(token);
+      await page.keyboard.press('Enter');
+      await row('this agent').waitFor();
+    } finally {
+      await guarded.close();
+    }
+  });
+
+  it('warns of an agent that is frozen, although its stream stays open', async () => {
+    const live = page.getByText('live', { exact: true });
+    await live.waitFor();
+    await page.route('**/v1/health', () => {});
+    await page.getByText('has not responded since').waitFor();
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+    await live.waitFor();
+  });
+
+  it('counts in its tabs what a search matches, and finds a service by an address', async () => {
+    const ids = [idOf('web-1'), idOf('web-3')] as const;
+    await second.registry.put({ id: ids[0], service: 'web' }, { check: { ttl: 600, status: 'critical' } });
+    await second.registry.put({ id: ids[1], service: 'web', data: { host: '10.0.0.3', port: 8080 } });
+    await page.getByRole('link', { name: '1 failing' }).waitFor();
+    await page.getByRole('searchbox').fill('web-3');
+    await page.getByRole('link', { name: '0 failing' }).waitFor();
+    await page.getByRole('searchbox').fill('10.0.0.3:8080');
+    await page.getByRole('link', { name: '1 service', exact: true }).first().click();
+    await row('web 1').waitFor();
+    await Promise.all(ids.map((id) => second.registry.delete(id)));
+  });
+
+  it('shows the start and the end of long names, and their data, also on a phone', async () => {
+    const names = ['blue', 'green'].map((end) => `payments-${'reconciliation-'.repeat(3)}${end}`);
+    for (const service of names)
+      await second.registry.put({ id: idOf(service), service, data: { port: 80 } });
+    for (const width of [viewport.width, 360]) {
+      await page.setViewportSize({ ...viewport, width });
+      for (const view of [/^[\d,]+ service/, /^[\d,]+ contact/]) {
+        await page.getByRole('link', { name: view }).click();
+        for (const title of names) {
+          const name = page.getByTitle(title).first();
+          const [fits, shown] = await name.evaluate((one) => [
+            one.scrollWidth <= one.clientWidth,
+            one.clientWidth,
+          ]);
+          expect([fits, Number(shown) > 120], `${view} at ${width}`).to.eql([true, true]);
+        }
+      }
+    }
+    await Promise.all(names.map((name) => second.registry.delete(idOf(name))));
+  });
+
+  it('gives an agent that is alone a command with its group and its secret', async () => {
+    const lone = await start({ node: { group: 'my shop', secret: SECRET } });
+    try {
+      await page.goto(lone.http);
+      await page.getByText("--group 'my shop' --secret-file FILE").waitFor();
+    } finally {
+      await lone.close();
     }
   });
 

@@ -160,7 +160,7 @@ describe('the log of a node', () => {
         const seed = [{ type: 'memory', host: 'node-1', port: 1 }];
         expect(linesAt(INFO).find(({ msg }) => msg === 'seed failed')).to.deep.include({
           seed,
-          code: 'ERR_DIAL_FAILED',
+          code: 'DIAL_FAILED',
         });
       }));
 
