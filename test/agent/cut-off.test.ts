@@ -11,8 +11,11 @@ const instance = (service: string, host: string, more = {}) => ({
 
 /** The addresses of a service, if the agent's own route, Consul's route and DNS agree on them. */
 async function hostsAt(machine: Machine, service: string): Promise<string[]> {
-  const own = (await machine.ask('GET', `/v1/services/${service}`)).json.instances ?? [];
-  const ofConsul = (await machine.ask('GET', `/v1/health/service/${service}?passing`)).json;
+  const own: { data: { host: string } }[] =
+    (await machine.ask('GET', `/v1/services/${service}`)).json.instances ?? [];
+  const ofConsul: { Service: { Address: string } }[] = (
+    await machine.ask('GET', `/v1/health/service/${service}?passing`)
+  ).json;
   const { answers } = await dnsOf(machine.agent)(`${service}.service.disgover`, 'A');
   const hosts = own.map(({ data }) => data.host).sort();
   expect(ofConsul.map(({ Service }) => Service.Address)).to.have.members(hosts);
@@ -21,7 +24,7 @@ async function hostsAt(machine: Machine, service: string): Promise<string[]> {
 }
 
 const warningsOf = async (machine: Machine) =>
-  ((await machine.ask('GET', '/v1/health')).json.warnings ?? []).map(({ kind }) => kind);
+  ((await machine.ask('GET', '/v1/health')).json.warnings ?? []).map(({ kind }: { kind: string }) => kind);
 
 /** `web` runs at a and b, and `cache` at c, which has then been cut off for a minute. */
 const cutOff = (tell: (story: Story, heal: () => void) => Promise<void>) =>

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { AgentMachines } from '../support/agent-machines.js';
+import { AgentMachines, type Machine } from '../support/agent-machines.js';
 import { outcome, put } from '../support/simulated-agents.js';
 
 const addressOf = (slot: number) => `memory://127.1.0.${slot + 1}:7000`;
@@ -55,12 +55,14 @@ describe('an agent whose seeds are all new', () => {
       await world.runtime.sleep(120_000);
       await tell(world, seeds);
     });
-  const living = ({ cluster }) => cluster.members().filter(({ state }) => state === 'alive').length;
+  const living = ({ cluster }: Machine) => cluster.members().filter(({ state }) => state === 'alive').length;
 
   it(
     'waits for them, and does not join the new cluster with its former one',
     moved(async (world) => {
-      expect(outcome(await world.machines[2].ask('GET', '/v1/services'))).to.equal('503 ERR_NOT_READY');
+      expect(outcome(await (world.machines[2] as Machine).ask('GET', '/v1/services'))).to.equal(
+        '503 ERR_NOT_READY',
+      );
       await world.add();
       await world.runtime.sleep(120_000);
       expect(world.machines.map(living)).to.eql([2, 2, 2, 2]);
@@ -69,7 +71,8 @@ describe('an agent whose seeds are all new', () => {
 
   it(
     'still knows its former members if the old seeds are put back',
-    moved(async ({ machines: [seed, other, mover], runtime }, seeds) => {
+    moved(async ({ machines, runtime }, seeds) => {
+      const [seed, other, mover] = machines as [Machine, Machine, Machine];
       await Promise.all([seed.stop('close'), mover.stop('close')]);
       seeds[2] = [addressOf(0)];
       await mover.start();

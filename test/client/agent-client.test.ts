@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { type Agent, startAgent } from '../../src/agent/index.js';
 import { limits } from '../../src/base/limits.js';
 import { AgentClient, AgentError, type ClusterChange, type Entry, idOf } from '../../src/client/index.js';
+import type { DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
@@ -35,7 +36,7 @@ describe('AgentClient', () => {
   let agent: Agent;
   let client: AgentClient;
 
-  const start = async (http = {}, rules = {}) => {
+  const start = async (http = {}, rules: Partial<DisgoverOptions> = {}) => {
     const node = { transport: tcp({ host: '127.0.0.1', port: 0 }), secret: 'none', ...rules };
     agent = await startAgent({ node, http: { host: '127.0.0.1', port, ...http } });
   };

@@ -7,7 +7,7 @@ import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { Agent } from '../../src/agent/index.js';
-import { Hub, memory } from '../../transports/memory/index.js';
+import { Hub, memory, type Wire } from '../../transports/memory/index.js';
 import { ask } from '../agent/http/running-agent.js';
 import { startBeside } from '../support/agents.js';
 import { startTraefik } from '../support/consul-programs.js';
@@ -24,14 +24,14 @@ const TAGS = ['traefik.http.routers.web.rule=PathPrefix(`/`)'];
 class CuttableHub extends Hub {
   isCut = false;
 
-  override connect(from, to, attach, onRefused) {
+  override connect(...[from, to, attach, onRefused]: Parameters<Hub['connect']>) {
     if (from.host !== ASKED && to.host !== ASKED) return super.connect(from, to, attach, onRefused);
     if (this.isCut) return () => {};
-    const attachCuttable = (near) => {
-      for (const wire of [near, near.other])
+    const attachCuttable = (near: Wire) => {
+      for (const wire of [near, Object(near).other])
         for (const method of ['send', 'end']) {
           const pass = wire[method].bind(wire);
-          wire[method] = (frame) => this.isCut || pass(frame);
+          wire[method] = (frame?: Uint8Array) => this.isCut || pass(frame);
         }
       return attach(near);
     };
@@ -91,7 +91,7 @@ describe('Traefik, HAProxy, nginx and Prometheus at an agent that has lost the o
     const second = await startBeside(first, { name: 'b', node: nodeAt('127.1.0.2') });
     const dns = { host: '127.0.0.1', port: dnsPort };
     const asked = await startBeside(first, { name: 'c', node: nodeAt(ASKED), dns });
-    const hosts = [1, 2, 3, 4].map((last) => `127.0.0.${last}`);
+    const hosts = ['127.0.0.1', '127.0.0.2', '127.0.0.3', '127.0.0.4'] as const;
     const backends = hosts.map((host) =>
       createServer((_, response) => response.end(host)).listen(port, host),
     );
@@ -120,7 +120,7 @@ describe('Traefik, HAProxy, nginx and Prometheus at an agent that has lost the o
         async function inUse(): Promise<string[]> {
           const answers: string[][] = proxies.urls.map(() => []);
           for (let i = 0; i < 24; i++)
-            for (const [at, url] of proxies.urls.entries()) answers[at].push(await call(url));
+            for (const [at, url] of proxies.urls.entries()) answers[at]?.push(await call(url));
           const scraped = (await targets()).map(({ scrapeUrl }) => new URL(scrapeUrl).hostname);
           return [...answers, scraped].map(distinct);
         }

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { Redis } from 'ioredis';
 import { Client } from 'pg';
 import { loadState, type State, type Store } from '../../examples/production/state.js';
-import { openStore } from '../../examples/production/stores.js';
+import { openStore, type StoreOptions } from '../../examples/production/stores.js';
 import type { Actors } from '../../src/actors/index.js';
 import { Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
@@ -21,7 +21,7 @@ import { until } from '../support/until.js';
 type Cart = State<string[]>;
 
 const LEASE_MS = 60_000;
-const OPTIONS = { timeoutMs: 60_000, onError() {} };
+const OPTIONS: StoreOptions = { timeoutMs: 60_000, onError() {} };
 const add = (cart: Cart, item: string) => cart.change((items) => [...items, item]);
 const outcomeOf = (call: Promise<unknown>) =>
   call.then(

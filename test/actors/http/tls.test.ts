@@ -18,7 +18,7 @@ describe('the option tls of actors', () => {
 
   /** A host that forwards to one that requires a client certificate. */
   async function frontWith(tls: object) {
-    const server = createServer(mutualTls as object);
+    const server = createServer({ ...(mutualTls as object), requestCert: true });
     return (await hosts.ownerAndFront({ server, scheme: 'https' }, { tls }))[1];
   }
 

@@ -38,11 +38,12 @@ describe('defaultDataFolder', () => {
 });
 
 describe('the data directory of an agent at a new HTTP port', () => {
-  const inState = (tell) => () =>
+  type State = { ofPort(port: number): string; choose(port: number): Promise<string> };
+  const inState = (tell: (state: State) => Promise<unknown>) => () =>
     withDataFolder((state) =>
       tell({
         ofPort: (port) => join(state, 'disgover', `${port}`),
-        choose: (port) => chooseDataFolder({ XDG_STATE_HOME: state }, port, true),
+        choose: (port) => chooseDataFolder({ XDG_STATE_HOME: state }, port, true) as Promise<string>,
       }),
     );
 
@@ -62,7 +63,7 @@ describe('the data directory of an agent at a new HTTP port', () => {
     it(
       `is the only one that exists, as ${backup} has written it`,
       inState(async ({ ofPort, choose }) => {
-        const stored = async (dataDir) =>
+        const stored = (dataDir: string) =>
           withAgents(1, { dataDir }, async ([{ id, store }]) => [id, store.nodeIds().at(-1)]);
         unpack(backup, ofPort(8642));
         expect(await choose(8642)).to.equal(ofPort(8642));

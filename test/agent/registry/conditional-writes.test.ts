@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { Machine } from '../../support/agent-machines.js';
 import { outcome, put, remove, story } from '../../support/simulated-agents.js';
 import { sized } from '../../support/size.js';
 
@@ -27,13 +28,13 @@ describe('conditional writes at three agents without keepers', () => {
       await put(a, 'count', { data: 0 });
       await sleep(1_000);
       let confirmed = 0;
-      const increment = async (at) => {
+      const increment = async (at: Machine) => {
         const { json, headers } = await at.ask('GET', '/v1/names/count');
         const { status } = await put(
           at,
           'count',
           { data: json.data + 1 },
-          { 'if-match': headers.get('etag') },
+          { 'if-match': headers.get('etag') ?? '' },
         );
         expect(status).to.be.oneOf([200, 412]);
         if (status === 200) confirmed++;
