@@ -38,6 +38,7 @@ export function App({ live, place }: AppProps) {
   const state = (isTroubled ? live.health?.status : live.health?.state) ?? '–';
   const critical = found.failing.items.filter(({ health }) => health?.status === 'critical').length;
   const drained = found.failing.items.length - critical;
+  const counted = (count: number) => (live.isFilled ? grouped(count) : '–');
   const control = live.control?.state ?? 'none';
   const isOpen = isListed(view) && item !== undefined && type !== 'refused';
   return (
@@ -59,12 +60,12 @@ export function App({ live, place }: AppProps) {
               route={route}
               figure={grouped(found.members.items.filter(({ isHere }) => isHere).length)}
             />
-            <Tab view="services" route={route} figure={grouped(found.services.items.length)} />
-            <Tab view="contacts" route={route} figure={grouped(found.contacts.items.length)} />
+            <Tab view="services" route={route} figure={counted(found.services.items.length)} />
+            <Tab view="contacts" route={route} figure={counted(found.contacts.items.length)} />
             <Tab
               view="failing"
               route={route}
-              figure={grouped(critical)}
+              figure={counted(critical)}
               warns={critical > 0}
               more={drained > 0 ? `, ${grouped(drained)} in maintenance` : ''}
             />

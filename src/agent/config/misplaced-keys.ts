@@ -12,14 +12,16 @@ const FREE_FORM =
   /^(tags|permissions|service(?:\[\d+\])?\.(?:meta|data|locality|check(?:\[\d+\])?\.headers))\.(.+)$/;
 /** These mean the same in `[service.data]` as in `[[service]]`. */
 const OF_DATA = ['address', 'url', 'port', 'weight', 'tags', 'meta', 'locality'];
+/** Without these, the agent would found a cluster of its own, start without its data, or publish the wrong machine. */
+const DECISIVE = ['seeds', 'keepers', 'data_dir', 'listen', 'advertise'];
 /** Too common as the name of a label. */
 const USUAL_LABELS = ['name', 'id'];
 
 export interface MisplacedKey {
   readonly place: Place;
   readonly detail: string;
-  /** Whether the agent would be open without the key. Any other key may well be a label. */
-  readonly isProtecting: boolean;
+  /** Whether the agent would be open or give wrong answers without the key. Any other key may well be a label. */
+  readonly isError: boolean;
 }
 
 /** `lines` has the line of each value by its path. */
@@ -39,8 +41,10 @@ export function misplacedKeys(
     return {
       place: { name: '', file, line },
       detail: `${key} has no effect as a setting, because it is below [${table}]: ${advice}`,
-      isProtecting:
-        isSecret(key, table) || protectingKeys.some((name) => name === key || name.endsWith(`.${key}`)),
+      isError:
+        isSecret(key, table) ||
+        (table === 'tags' && DECISIVE.includes(key)) ||
+        protectingKeys.some((name) => name === key || name.endsWith(`.${key}`)),
     };
   });
 }

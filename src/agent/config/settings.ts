@@ -89,8 +89,8 @@ class Reader implements ReadSettings {
     for (const { fault, line } of faults)
       this.problems.push({ fault, place: { name: '', file: path, line } });
     const lines = linesOfToml(readable);
-    for (const { place, detail, isProtecting } of misplacedKeys(path, readable, lines))
-      if (isProtecting) this.problems.push({ fault: new DisgoverError('BAD_OPTION', detail), place });
+    for (const { place, detail, isError } of misplacedKeys(path, readable, lines))
+      if (isError) this.problems.push({ fault: new DisgoverError('BAD_OPTION', detail), place });
       else this.notes.push(`${textOfPlace(place)}: ${detail}`);
     const placeOf = (name: string): Place => {
       const line = lines.get(name) ?? lines.get(name.replace(/\[.*/, ''));

@@ -27,8 +27,10 @@ describe('a setting below a free-form table', () => {
     ['secret_file', 'above the first [table]'],
     ['token_file', 'below [http]'],
     ['secret', 'to a file'],
+    ['seeds', 'above the first [table]'],
+    ['data_dir', 'above the first [table]'],
   ])
-    it(`is an error if the agent would be open without it: ${key}`, async () => {
+    it(`is an error if the agent would be open or wrong without it: ${key}`, async () => {
       expect(`${await problemsOf({ 'a.toml': `[tags]\n${key} = "x"\n` })}`).to.include(`move it ${home}`);
     });
 
