@@ -4,7 +4,8 @@
 // as this agent. But in a cold start nobody is ready. So waiting members count once they outnumber the seeds that are
 // silent or refuse, behind which a running cluster could be.
 //
-// An agent that remembers no member and has met none waits without a time limit, because its seeds may be mistyped.
+// An agent that remembers no member and has reached none of its seeds waits without a time limit, because they may be
+// mistyped. Other new agents may connect to it. It then leaves the decision to them, since only they know of further seeds.
 //
 // Invariant: a list that was complete once stays so. Otherwise each agent that starts would make all others unready.
 //
@@ -12,6 +13,7 @@
 
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
 import { localViewOf } from '../base/local-view.js';
+import { mark } from '../base/mark.js';
 import { picked } from '../base/runtime/random.js';
 import type { SeedCensus } from '../base/seed-census.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
@@ -49,6 +51,9 @@ export class FirstList {
   #ignoresFailedSeeds: boolean;
   /** The name of a seed file that lists no node. A deploy may not have written it yet, so it founds no cluster. */
   #emptyFile: string | undefined;
+  #hasReachedSeed = false;
+  /** Whether its sources work, and name nobody. DNS may list only the agents that are ready. */
+  #hasEmptySources = false;
   /** Each DNS query asks for the readiness, so the seeds are counted only in a review. */
   #census: SeedCensus;
   #waitsUntil: number;
@@ -76,10 +81,12 @@ export class FirstList {
     const now = runtime.now();
     if (this.#census.hasUnheardSeeds) this.#waitsUntil = Math.max(this.#waitsUntil, now + LAST_SEED_MS);
     if (this.#knowsNobody) {
+      mark('an agent that has reached no seed leaves the start to a new member', () => rows.members.size > 1);
       this.#waitsUntil = now + WAIT_MS;
+      const lack = rows.members.size > 1 ? 'a member that is ready' : 'another member';
       const cause = this.#emptyFile
         ? `the ${this.#emptyFile} names no node`
-        : 'this agent has never reached another member';
+        : `this agent has never reached ${lack}`;
       return `${cause}: check its seeds, or let it begin alone with --expect 1`;
     }
     const leftMs = this.#waitsUntil - now;
@@ -103,20 +110,34 @@ export class FirstList {
   }
 
   get #knowsNobody(): boolean {
-    const { cluster, rows, hasFormerMembers } = this.#deps;
-    return (
-      !this.#mayBeFirst && !hasFormerMembers && rows.members.size === 1 && cluster.node.state !== 'joined'
-    );
+    const { rows, hasFormerMembers } = this.#deps;
+    if (this.#mayBeFirst || hasFormerMembers || this.#hasReachedSeed || this.#hasEmptySources) return false;
+    return !rows.hasComparedWithReady();
   }
 
-  /** A node is `alone` if nothing names another one. It becomes so late if a source fails at first. */
+  /**
+   * A node is `alone` if nothing names another one. It becomes so late if a source fails at first, and not at all if it
+   * expects several nodes.
+   */
   #readSources(): void {
     const { cluster, hasFormerMembers } = this.#deps;
-    this.#emptyFile = undefined;
-    if (this.#ignoresFailedSeeds || hasFormerMembers || cluster.node.state !== 'alone') return;
-    const { sources } = cluster.node.bootstrap.explain();
-    this.#emptyFile = sources.find(({ name, seeds }) => name.startsWith('file ') && !seeds)?.name;
-    this.#ignoresFailedSeeds = this.#emptyFile === undefined;
+    this.#hasReachedSeed ||= this.#census.hasReachedSeed;
+    if (this.#ignoresFailedSeeds || hasFormerMembers || this.#hasReachedSeed) return;
+    const { sources, seeds } = cluster.node.bootstrap.explain();
+    const isAlone = cluster.node.state === 'alone';
+    const haveAnswered = sources.every(
+      ({ seeds, fault, faults }) => seeds !== undefined && !fault && !faults,
+    );
+    const isEmpty =
+      isAlone || (sources.length > 0 && haveAnswered && seeds.every(({ state }) => state === 'self'));
+    const emptyFile = sources.find(({ name, seeds }) => name.startsWith('file ') && !seeds)?.name;
+    this.#emptyFile = isEmpty ? emptyFile : undefined;
+    this.#hasEmptySources = isEmpty && emptyFile === undefined;
+    mark(
+      'an agent that expects others has sources that name nobody',
+      () => this.#hasEmptySources && !isAlone,
+    );
+    this.#ignoresFailedSeeds = isAlone && this.#hasEmptySources;
   }
 
   #review(): void {

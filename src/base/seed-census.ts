@@ -7,6 +7,8 @@ import type { ContactId } from './id/contact-id.js';
 export interface SeedCensus {
   /** The name of a source that has never answered, and is still waited for. */
   readonly awaitedSource: string | undefined;
+  /** Whether the node of some seed has responded, or has connected to this one. */
+  readonly hasReachedSeed: boolean;
   /** Whether some seed has neither responded nor failed yet. */
   readonly hasUnheardSeeds: boolean;
   /** The seeds that have responded, and those that have yet to, with the time of the last request if there was one. */

@@ -17,6 +17,7 @@ export function censusOf({ seeds, awaitedSource }: Join, isInTable: JoinDeps['is
   const hopeful = counted.filter((seed) => askable.has(seed) && seed.fault === undefined);
   return {
     awaitedSource,
+    hasReachedSeed: counted.some(({ answers, target, id }) => answers > 0 || isInTable(target, id)),
     hasUnheardSeeds: hopeful.some(({ answers }) => answers === 0),
     // A request is skipped if the seed is in the table already.
     hopeful: hopeful
