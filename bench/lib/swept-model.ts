@@ -89,7 +89,7 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
   let heard = 0;
   const sweep = new Sweep(
     {
-      queryField: 'announced',
+      change: 'announced',
       ids: [...contacts.keys()],
       contactOf: (id) => contacts.get(id),
       onAnswer: () => {},

@@ -289,7 +289,7 @@ export class Announcer {
   #onWithdrawalSent(id: ContactId, ackLevel: AckLevel): void {
     // The id was queued again meanwhile, so leave the decision until that send has finished.
     if (this.#queue.has(id)) return;
-    if (this.#shouldRetryWithdrawal(id, ackLevel)) {
+    if (!this.#isClosing && ackLevel !== 'enough') {
       // Whatever the real ack level was, pass 'few', which makes the schedule retry with exponential backoff. We
       // stop retrying once the delay has grown back to the normal republish period.
       this.#schedule.set(id, 'few', limits.registrationMs);
@@ -299,13 +299,6 @@ export class Announcer {
     this.#schedule.delete(id);
     this.#withdrawals.delete(id);
     if (this.#shutdown !== undefined) this.#advanceShutdown(this.#shutdown, id, ackLevel);
-  }
-
-  #shouldRetryWithdrawal(id: ContactId, ackLevel: AckLevel): boolean {
-    if (this.#isClosing) return false;
-    if (ackLevel !== 'enough') return true;
-    // Once the retries have started, they all run, even if enough holders respond by then.
-    return this.#schedule.isBackingOff(id);
   }
 
   #advanceShutdown(shutdown: Shutdown, withdrawnId: ContactId, ackLevel: AckLevel): void {

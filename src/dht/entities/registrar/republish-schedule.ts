@@ -1,8 +1,8 @@
 // The timers of republishing (republish-triggers.ts has the events). After each announce, the next is due:
 // - normally after limits.republishMs (20 minutes), or sooner so that a contact is sent at least three times
 //   in its lifetime;
-// - after 10 seconds, if no holder has acknowledged it;
-// - after 9 seconds and then with exponential backoff, if too few holders have acknowledged it.
+// - after 9 seconds, if it has reached too few holders. The holders are then chosen anew. While some of them respond, that
+//   delay doubles each time, because the others may be out of reach for good.
 
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -14,12 +14,7 @@ import { DueList } from './due-list.js';
 import type { AckLevel } from './publish/acks.js';
 import type { Publisher } from './publish/publisher.js';
 
-/** The delay after an announce that no holder has acknowledged. */
-const RETRY_MS = 10_000;
-/**
- * The first delay after too few holders have acknowledged: 20 minutes halved 7 times, or about 9 seconds. The
- * delay then doubles each time, so seven extra sends reach the missing holders soon after they return.
- */
+/** The first delay after too few holders have acknowledged: 20 minutes halved 7 times, or about 9 seconds. */
 const FIRST_BACKOFF_HALVINGS = 7;
 const JITTER = 0.1;
 /** How many ids are queued for sending in one turn of the event loop. A million would block it for a second. */
@@ -44,9 +39,7 @@ export class RepublishSchedule {
   readonly #deps: RepublishScheduleDeps;
   // List n has the ids that wait for limits.republishMs / 2 ** n. At most one id per registration.
   readonly #listsByHalvings: (DueList<ContactId> | undefined)[] = [];
-  // Ids that no holder has acknowledged. At most one id per registration.
-  readonly #retries: DueList<ContactId>;
-  readonly #allLists: DueList<ContactId>[];
+  readonly #allLists: DueList<ContactId>[] = [];
   // Ids that are republished sooner because too few holders acknowledged them. The value is the number of times
   // that the republish period is halved. At most one id per registration.
   readonly #backoffs = new LazyMap<ContactId, number>();
@@ -57,9 +50,6 @@ export class RepublishSchedule {
 
   constructor(deps: RepublishScheduleDeps) {
     this.#deps = deps;
-    this.#retries = new DueList(deps.runtime.now());
-    this.#allLists = [this.#retries];
-    this.#getOrCreateList(0); // the list for the full republish period
   }
 
   get size(): number {
@@ -80,19 +70,10 @@ export class RepublishSchedule {
    */
   set(id: ContactId, ackLevel: AckLevel, lifetimeMs: number): void {
     this.#removeFromLists(id);
-    const normalHalvings = halvingsForLifetime(lifetimeMs);
-    const halvings =
-      ackLevel === 'none' ? normalHalvings : this.#advanceBackoff(id, ackLevel, normalHalvings);
-    const periodMs = periodMsOf(halvings);
-    if (ackLevel === 'none' && RETRY_MS < periodMs) this.#addTo(this.#retries, id, RETRY_MS);
-    else this.#addTo(this.#getOrCreateList(halvings), id, periodMs);
-    this.#setAlarm();
-  }
-
-  #addTo(list: DueList<ContactId>, id: ContactId, delayMs: number): void {
     const { runtime } = this.#deps;
-    const jitteredDelayMs = jittered(runtime, delayMs, JITTER);
-    list.set(id, runtime.now() + jitteredDelayMs);
+    const halvings = this.#advanceBackoff(id, ackLevel, halvingsForLifetime(lifetimeMs));
+    this.#getOrCreateList(halvings).set(id, runtime.now() + jittered(runtime, periodMsOf(halvings), JITTER));
+    this.#setAlarm();
   }
 
   delete(id: ContactId): void {
@@ -104,16 +85,12 @@ export class RepublishSchedule {
     for (const list of this.#allLists) list.delete(id);
   }
 
-  /**
-   * Returns how many times to halve the republish period for the id's next delay. Too few acks start a backoff: a
-   * short delay, which each later call doubles until it is back to normal.
-   */
+  /** Returns how many times to halve the republish period for the id's next delay. */
   #advanceBackoff(id: ContactId, ackLevel: AckLevel, normalHalvings: number): number {
-    const previousHalvings = this.#backoffs.get(id);
-    if (previousHalvings === undefined && ackLevel === 'enough') return normalHalvings;
-    // One halving fewer doubles the delay. A running backoff continues even if enough holders acknowledge.
-    const backoffHalvings = previousHalvings === undefined ? FIRST_BACKOFF_HALVINGS : previousHalvings - 1;
-    const halvings = Math.max(normalHalvings, backoffHalvings);
+    if (ackLevel === 'none') return Math.max(normalHalvings, FIRST_BACKOFF_HALVINGS);
+    // One halving fewer doubles the delay.
+    const backoffHalvings = (this.#backoffs.get(id) ?? FIRST_BACKOFF_HALVINGS + 1) - 1;
+    const halvings = ackLevel === 'enough' ? normalHalvings : Math.max(normalHalvings, backoffHalvings);
     if (halvings > normalHalvings) this.#backoffs.set(id, halvings);
     else this.#backoffs.delete(id);
     return halvings;
@@ -152,7 +129,7 @@ export class RepublishSchedule {
 
   /** The number of ids that are due, or close enough to their due time to be sent early. */
   #countDueSoon(now: number): number {
-    let count = this.#retries.countDue(now);
+    let count = 0;
     for (const [halvings, list] of this.#listsByHalvings.entries())
       if (list !== undefined) count += list.countDue(now + maxEarlyMsOf(halvings));
     return count;
@@ -167,9 +144,9 @@ export class RepublishSchedule {
       yield* this.#takeBatch({ maxIds: Math.min(idsLeft, BATCH_SIZE), dueBy: Number.POSITIVE_INFINITY });
   }
 
-  /** Removes and returns due ids, retries first. Retries are never taken early. */
+  /** Removes and returns due ids. */
   #takeBatch({ maxIds, dueBy, includesDueSoon }: BatchOptions): ContactId[] {
-    const ids = this.#retries.takeDue(dueBy, maxIds);
+    const ids: ContactId[] = [];
     for (const [halvings, list] of this.#listsByHalvings.entries()) {
       if (list === undefined) continue;
       const latestDueAt = includesDueSoon ? dueBy + maxEarlyMsOf(halvings) : dueBy;

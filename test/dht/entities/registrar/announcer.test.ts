@@ -237,15 +237,15 @@ describe('Announcer', () => {
   });
 
   context('when no holder acknowledges', () => {
-    it('resolves, and announces again after 10 s', async () => {
+    it('resolves, and announces again after 9 s', async () => {
       const announcing = new Announcing();
       announcing.ackLevel = 'none';
       await announcing.announce('a');
       await announcing.runtime.advance(60 * SECOND);
       const times = announcing.timesOf('a');
-      expect(times.length).to.be.within(5, 7);
+      expect(times.length).to.be.within(6, 8);
       for (const [i, at] of times.slice(1).entries())
-        expect(at - (times[i] ?? 0)).to.be.within(9_000, 11_100);
+        expect(at - (times[i] ?? 0)).to.be.within(8_400, 10_400);
     });
 
     it('retries although other ids are due much later', async () => {
@@ -261,18 +261,25 @@ describe('Announcer', () => {
   });
 
   context('when too few holders acknowledge', () => {
-    it('republishes within seconds, then with backoff, even after enough acks', async () => {
+    it('republishes within seconds, and then with backoff', async () => {
       const announcing = new Announcing();
       announcing.ackLevel = 'few';
       await announcing.announce('a');
-      await announcing.runtime.advance(12 * SECOND);
-      expect(announcing.timesOf('a')).to.have.length(2);
-      announcing.ackLevel = 'enough';
-      await announcing.runtime.advance(limits.republishMs);
+      await announcing.runtime.advance(1.1 * limits.republishMs);
       const times = announcing.timesOf('a');
       const pauses = times.slice(1).map((at, i) => at - (times[i] ?? 0));
       expect(pauses).to.have.length(7);
+      expect(pauses[0]).to.be.below(11 * SECOND);
       for (const [i, ms] of pauses.slice(1).entries()) expect(ms / (pauses[i] ?? 0)).to.be.within(1.6, 2.5);
+    });
+
+    it('stops as soon as enough have acknowledged', async () => {
+      const announcing = new Announcing();
+      announcing.ackLevel = 'few';
+      await announcing.announce('a');
+      announcing.ackLevel = 'enough';
+      await announcing.runtime.advance(limits.republishMs / 2);
+      expect(announcing.timesOf('a')).to.have.length(2);
     });
 
     it('restarts the backoff when the id is registered again', async () => {

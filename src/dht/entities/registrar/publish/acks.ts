@@ -1,30 +1,14 @@
-// Counts how many of an id's holders have acknowledged a contact or its withdrawal. Unresponsive nodes still count
+// Counts how many of an id's holders a contact or its withdrawal has reached. Unresponsive nodes still count
 // as holders: they may be back soon, and lookups ask them first.
 
-import type { FaultCode } from '../../../../base/errors.js';
 import { ClosestList } from '../../../../base/id/closest-list.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import type { Key } from '../../../../base/id/key.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
-import type { Nodes } from '../../../../base/wire/messages.js';
+import { isReached, type Receipt } from './outbox.js';
 
 /** How many of the intended holders have acknowledged an announce or a withdrawal. */
 export type AckLevel = 'enough' | 'few' | 'none';
-
-/**
- * What a holder has done with a contact that we sent.
- * - `passedOn`: the holder is closing, and forwards the contact to other nodes.
- * - `deferred`: the holder has yet to verify our address, or that the announce is not outdated.
- */
-export type Receipt = 'stored' | 'passedOn' | 'deferred';
-
-/** The same for one contact of a request, which the holder may also leave to closer nodes, or refuse with a code. */
-export type HolderVerdict = Receipt | 'notHeld' | FaultCode;
-
-export function receiptOf(response: Nodes): Receipt {
-  if (response.deferred || response.dialBackFailed) return 'deferred';
-  return response.unsure === 'closing' ? 'passedOn' : 'stored';
-}
 
 /** Reports ids that a sweep has finished. */
 export type OnSwept = (ids: readonly ContactId[], ackLevel: AckLevel) => void;
@@ -33,51 +17,45 @@ export type OnSwept = (ids: readonly ContactId[], ackLevel: AckLevel) => void;
 const ENOUGH_ACKS_FRACTION = 0.75;
 
 export class AckCounter {
-  readonly #closestNodes: ClosestList<EncodedContact>;
+  readonly #holders: ClosestList<EncodedContact>;
   readonly #isHostedHere: (id: ContactId) => boolean;
   // At most one per request of the lookup.
-  readonly #ackedNodeIds = new Set<ContactId>();
-  // Nodes that we are not allowed to dial, so no ack is expected. At most one per request of the lookup.
-  readonly #excludedNodeIds = new Set<ContactId>();
-  // Nodes that have refused the connection. At most one per request of the lookup.
-  readonly #exitedNodeIds = new Set<ContactId>();
+  readonly #receipts = new Map<ContactId, Receipt | 'notDialled'>();
+  #hasReachedAny = false;
 
   constructor(target: Key, holderCount: number, isHostedHere: (id: ContactId) => boolean) {
-    this.#closestNodes = new ClosestList(target, holderCount);
+    this.#holders = new ClosestList(target, holderCount);
     this.#isHostedHere = isHostedHere;
   }
 
   /** Adds possible holders, responsive or not. Only those closest to the target are kept. */
   add(nodes: Iterable<EncodedContact>): void {
     for (const node of nodes)
-      if (!this.#isHostedHere(node.id) && !this.#excludedNodeIds.has(node.id)) this.#closestNodes.add(node);
+      if (!this.#isHostedHere(node.id) && this.#receipts.get(node.id) !== 'notDialled')
+        this.#holders.add(node);
   }
 
-  ack({ id }: EncodedContact): void {
-    this.#ackedNodeIds.add(id);
+  record({ id }: EncodedContact, receipt: Receipt): void {
+    this.#receipts.set(id, receipt);
+    this.#hasReachedAny ||= isReached(receipt);
   }
 
+  /** For a node that we are not allowed to dial, so that no receipt is expected. */
   exclude({ id, key }: EncodedContact): void {
-    this.#excludedNodeIds.add(id);
-    this.#closestNodes.remove(key);
+    this.#receipts.set(id, 'notDialled');
+    this.#holders.remove(key);
   }
 
-  markExited({ id }: EncodedContact): void {
-    this.#exitedNodeIds.add(id);
-  }
-
-  /** The closest nodes that have not acknowledged, and may still be running. */
-  get holdersToRetry(): readonly EncodedContact[] {
-    return this.#closestNodes.items.filter(
-      ({ id }) => !this.#ackedNodeIds.has(id) && !this.#exitedNodeIds.has(id),
-    );
+  /** The holders that have not responded, or that the lookup has skipped because they had failed before. */
+  get missedHolders(): readonly EncodedContact[] {
+    return this.#holders.items.filter(({ id }) => (this.#receipts.get(id) ?? 'missed') === 'missed');
   }
 
   get ackLevel(): AckLevel {
-    if (this.#ackedNodeIds.size === 0) return 'none';
-    const holders = this.#closestNodes.items;
-    const ackCount = holders.filter(({ id }) => this.#ackedNodeIds.has(id)).length;
-    return ackLevelOf(ackCount, holders.length);
+    if (!this.#hasReachedAny) return 'none';
+    const holders = this.#holders.items;
+    const reached = holders.filter(({ id }) => isReached(this.#receipts.get(id) as Receipt | undefined));
+    return ackLevelOf(reached.length, holders.length);
   }
 }
 

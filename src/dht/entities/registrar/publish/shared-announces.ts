@@ -5,8 +5,6 @@
 // the contact takes the ordinary way of `announce.ts`, which also replaces holders. But if every node holds every id, a
 // holder that has exited needs no replacement, and a new one gets the contacts in a second shared request.
 
-import { isContactRefused } from '../../../../base/errors.js';
-import { provesExit } from '../../../../base/evidence.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { compareDistance } from '../../../../base/id/distance.js';
 import { prefixOf } from '../../../../base/id/prefix.js';
@@ -18,6 +16,7 @@ import type { SweepDeps } from '../sweep/sweep.js';
 import { ackLevelOf } from './acks.js';
 import { announceQuery } from './announce.js';
 import { Answers, type AnswersDeps } from './answers.js';
+import { isReached, type Receipt, receiptOf, receiptOfError } from './outbox.js';
 
 type SharedAnnouncesDeps = AnswersDeps & Pick<SweepDeps, 'findNode' | 'lookupRunner'>;
 
@@ -32,9 +31,12 @@ interface Announce {
 }
 
 /** What a holder has made of a request. */
-type Outcome =
-  | { readonly type: 'acked'; readonly otherHolders: readonly EncodedContact[] }
-  | { readonly type: 'missed' | 'exited' | 'unusual' };
+interface Outcome {
+  readonly receipt: Receipt;
+  /** Whether only an ordinary announce can settle the matter. */
+  readonly isUnusual: boolean;
+  readonly otherHolders: readonly EncodedContact[];
+}
 
 export class SharedAnnounces {
   readonly #deps: SharedAnnouncesDeps;
@@ -53,7 +55,7 @@ export class SharedAnnounces {
   ): Promise<boolean> {
     const first = await this.#enqueue(contact, holders, holders, signal);
     const newHolders = otherHoldersIn(first, holders);
-    if (newHolders.length + countOf('exited', first) === 0) return areEnough(first);
+    if (newHolders.length + countOf('gone', first) === 0) return areEnough(first);
 
     // The holders differ from those in our routing table. Only where every node is a holder do we know the new ones without a lookup.
     const { lookupRunner } = this.#deps;
@@ -123,33 +125,34 @@ export class SharedAnnounces {
       const [{ key }, furthest] = [frame[0], holdersOfFirst.at(-1)] as [EncodedContact, EncodedContact];
       const hasRoom = holdersOfFirst.length < this.#deps.lookupRunner.replicas;
       const isHolder = (node: EncodedContact) => hasRoom || compareDistance(key, node.key, furthest.key) < 0;
-      if (response.unsure === 'closing' || isFull(response)) return { type: 'unusual' };
-      return { type: 'acked', otherHolders: response.contacts.filter(isHolder) };
+      const receipt = receiptOf(response, 'announced');
+      const isUnusual = receipt === 'closing' || isFull(response);
+      return { receipt, isUnusual, otherHolders: isUnusual ? [] : response.contacts.filter(isHolder) };
     } catch (error) {
-      if (isContactRefused(error)) return { type: 'unusual' };
-      return { type: provesExit(error) ? 'exited' : 'missed' };
+      const receipt = receiptOfError(error);
+      return { receipt, isUnusual: receipt === 'refused', otherHolders: [] };
     }
   }
 
-  #count({ id }: EncodedContact, announce: Announce, holder: EncodedContact, outcome: Outcome): void {
+  #count(contact: EncodedContact, announce: Announce, holder: EncodedContact, outcome: Outcome): void {
     const { outcomes, holders, signal } = announce;
-    if (outcome.type === 'missed' && !signal.aborted) this.#deps.redelivery.toHolder(holder, id);
+    if (!signal.aborted) this.#deps.outboxes.record(holder, 'announced', [contact], outcome.receipt);
     if (outcomes.push(outcome) === holders.length) announce.resolve(outcomes);
   }
 }
 
 function areEnough(outcomes: readonly Outcome[]): boolean {
-  const acks = countOf('acked', outcomes);
-  if (acks === 0 || countOf('unusual', outcomes) > 0) return false;
+  const acks = outcomes.filter(({ receipt }) => isReached(receipt)).length;
+  if (acks === 0 || outcomes.some(({ isUnusual }) => isUnusual)) return false;
   return ackLevelOf(acks, acks + countOf('missed', outcomes)) === 'enough';
 }
 
-function countOf(type: Outcome['type'], outcomes: readonly Outcome[]): number {
-  return outcomes.filter((outcome) => outcome.type === type).length;
+function countOf(receipt: Receipt, outcomes: readonly Outcome[]): number {
+  return outcomes.filter((outcome) => outcome.receipt === receipt).length;
 }
 
 function otherHoldersIn(outcomes: readonly Outcome[], known: readonly EncodedContact[]): EncodedContact[] {
-  const nodes = outcomes.flatMap((outcome) => (outcome.type === 'acked' ? outcome.otherHolders : []));
+  const nodes = outcomes.flatMap(({ otherHolders }) => otherHolders);
   if (nodes.length === 0) return nodes;
   const nodesById = new Map(nodes.map((node) => [node.id, node]));
   for (const { id } of known) nodesById.delete(id);

@@ -6,7 +6,7 @@
 // lookup. So a sweep costs little more than one request per holder (bench: `announce`).
 
 import type { Runtime } from '../../../../base/contracts/runtime.js';
-import { type DisgoverError, type FaultCode, isContactRefused } from '../../../../base/errors.js';
+import type { DisgoverError, FaultCode } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../../../base/id/key.js';
 import { PREFIX_BITS, prefixOf } from '../../../../base/id/prefix.js';
@@ -24,6 +24,7 @@ import type { LookupRunner } from '../../../kademlia/lookup/lookup-runner.js';
 import type { Contacts } from '../../contacts/contacts.js';
 import { type AckLevel, ackLevelOf } from '../publish/acks.js';
 import { URGENT_LOOKUP_MS, withdrawalFanout } from '../publish/announce.js';
+import { type Change, isReached, type Receipt, receiptOf, receiptOfError } from '../publish/outbox.js';
 import { KeyOrder } from './key-order.js';
 import { KnownNodes } from './known-nodes.js';
 import type { Region } from './region.js';
@@ -40,8 +41,7 @@ export interface SweepDeps {
 }
 
 export interface SweepTask {
-  /** The field of the FIND-NODE request that carries the contacts. */
-  readonly queryField: 'announced' | 'withdrawn';
+  readonly change: Change;
   /** Skips slow nodes instead of waiting. Set for withdrawals, and for contacts that expire soon. */
   readonly isUrgent?: boolean;
   /** At most `KeyOrder.maxItems`. */
@@ -55,8 +55,7 @@ export interface SweepTask {
   ) => void;
   /** A live node has refused the contact. */
   readonly onRefused?: (contact: EncodedContact, node: EncodedContact, code: FaultCode) => void;
-  /** Called when a node that may still be running did not receive these contacts. */
-  readonly onMissed?: (node: EncodedContact, contacts: readonly EncodedContact[]) => void;
+  readonly onReceipt?: (node: EncodedContact, contacts: readonly EncodedContact[], receipt: Receipt) => void;
   /** These ids are finished. The sweep waits for the promise, which must not reject. */
   readonly onSwept: (ids: readonly ContactId[], ackLevel: AckLevel) => Promise<void>;
 }
@@ -116,7 +115,7 @@ export class Sweep {
     this.#signal = signal;
     this.#inTimeSlice = awaitedSlices(deps.runtime);
     const { replicas } = deps.lookupRunner;
-    this.#holderCount = task.queryField === 'withdrawn' ? withdrawalFanout(replicas) : replicas;
+    this.#holderCount = task.change === 'withdrawn' ? withdrawalFanout(replicas) : replicas;
   }
 
   /** Sends all ids. Those that it gives up are not reported to `onSwept`. @throws the signal's reason. */
@@ -309,13 +308,15 @@ export class Sweep {
     target: Key,
     state: RegionState,
   ): Promise<void> {
+    let sentCount = 0;
     for (const frame of framesOf(contacts)) {
-      const isAlive = await this.#sendFrame(node, { key: target }, frame, state);
-      if (!isAlive) {
+      const receipt = await this.#sendFrame(node, { key: target }, frame, state);
+      if (!isReached(receipt)) {
         state.knownNodes.dropFailed(node);
-        this.#task.onMissed?.(node, contacts);
+        this.#task.onReceipt?.(node, contacts.slice(sentCount), receipt);
         return;
       }
+      sentCount += frame.length;
       this.#respondedNodes.add(node);
     }
   }
@@ -332,42 +333,44 @@ export class Sweep {
     }
   }
 
-  /** Sends one frame of contacts, and resolves to whether the node is alive. */
+  /** Sends one frame of contacts. Reports the receipt to the task only if the node was reached. */
   async #sendFrame(
     node: EncodedContact,
     target: { readonly key: Key },
     frame: readonly EncodedContact[],
     state: RegionState,
-  ): Promise<boolean> {
+  ): Promise<Receipt> {
     const release = await this.#frameSlots.acquire(this.#signal);
-    const queryField = this.#task.queryField;
+    const change = this.#task.change;
     let contacts = frame;
     try {
       const response = await this.#retryIfRateLimited(() => {
         contacts = contacts.filter((contact) => this.#isStillToSend(contact, state));
         if (contacts.length === 0) return undefined;
-        return this.#deps.findNode(node, { target, [queryField]: contacts }, this.#signal);
+        return this.#deps.findNode(node, { target, [change]: contacts }, this.#signal);
       });
       // No contact was left to send. The node was not asked, so it does not count as failed.
-      if (response === undefined) return true;
-      await this.#inTimeSlice(() => this.#recordResponse(response, node, contacts, state));
-      const mayOmitConflicts = queryField === 'announced' && contacts.length > 1 && isFull(response);
-      if (!mayOmitConflicts) return true;
+      if (response === undefined) return 'stored';
+      const receipt = receiptOf(response, change);
+      await this.#inTimeSlice(() => this.#recordResponse(response, receipt, node, contacts, state));
+      const mayOmitConflicts = change === 'announced' && contacts.length > 1 && isFull(response);
+      if (!mayOmitConflicts) return receipt;
     } catch (error) {
       this.#signal.throwIfAborted();
-      if (!isContactRefused(error)) return false;
+      const receipt = receiptOfError(error);
+      if (receipt !== 'refused') return receipt;
       if (contacts.length === 1) {
         this.#recordRefusal(contacts[0] as EncodedContact, node, (error as DisgoverError).fault, state);
-        return true;
+        return receipt;
       }
     } finally {
       release();
     }
     // Either the response had no room for all conflicts, or the node refused a contact without saying which.
     // Sending each half separately solves both problems.
-    for (const half of halvesOf(contacts))
-      if (!(await this.#sendFrame(node, target, half, state))) return false;
-    return true;
+    const middle = Math.ceil(contacts.length / 2);
+    const receipt = await this.#sendFrame(node, target, contacts.slice(0, middle), state);
+    return isReached(receipt) ? this.#sendFrame(node, target, contacts.slice(middle), state) : receipt;
   }
 
   #isStillToSend(contact: EncodedContact, state: RegionState): boolean {
@@ -378,18 +381,20 @@ export class Sweep {
 
   #recordResponse(
     response: Nodes,
+    receipt: Receipt,
     node: EncodedContact,
     sentContacts: readonly EncodedContact[],
     state: RegionState,
   ): void {
     this.#addNodes(response.contacts, state.knownNodes);
-    for (const { id } of sentContacts) state.ackedIds.add(id);
     this.#task.onAnswer?.(response, node, sentContacts);
+    if (!isReached(receipt)) return;
+    for (const { id } of sentContacts) state.ackedIds.add(id);
+    this.#task.onReceipt?.(node, sentContacts, receipt);
   }
 
   #recordRefusal(contact: EncodedContact, node: EncodedContact, code: FaultCode, state: RegionState): void {
     state.refusedIds.add(contact.id);
-    // A node that refuses the contact has received it, so that counts as an ack.
     state.ackedIds.add(contact.id);
     this.#task.onRefused?.(contact, node, code);
   }
@@ -426,9 +431,4 @@ function discoveryTarget(
 function ackLevelIn(region: Region, knownNodes: KnownNodes): AckLevel {
   const availableCount = knownNodes.inRegion(region).length;
   return ackLevelOf(availableCount, availableCount + knownNodes.unavailableIn(region));
-}
-
-function halvesOf<Item>(items: readonly Item[]): Item[][] {
-  const middle = Math.ceil(items.length / 2);
-  return [items.slice(0, middle), items.slice(middle)];
 }

@@ -10,6 +10,7 @@ import {
   announce,
   withdraw,
 } from '../../../../../src/dht/entities/registrar/publish/announce.js';
+import { mustResend } from '../../../../../src/dht/entities/registrar/publish/outbox.js';
 import { encodedNodeOf } from '../../../../support/contacts.js';
 import { expectCode } from '../../../../support/expect-code.js';
 import { LookupNetwork, type LookupNetworkOptions } from '../../../../support/lookup-network.js';
@@ -39,9 +40,10 @@ class Announced extends LookupNetwork {
       arbitration,
       now,
       holderCount: () => this.lookupRunner.k,
-      redelivery: {
-        toHolder: (holder) => this.missed.push(this.network.distanceOf(holder)),
-        toHost: (contact) => this.told.push(contact),
+      outboxes: {
+        record: (holder, _change, _contacts, receipt) =>
+          mustResend(receipt) && this.missed.push(this.network.distanceOf(holder)),
+        addForHostOf: (contact) => this.told.push(contact),
         flush: async () => {},
       },
       onBadAnswer: (_from, refusal) => this.refusals.push(refusal),

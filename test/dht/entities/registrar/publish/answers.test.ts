@@ -13,16 +13,15 @@ function announced() {
   const sent = ['a', 'b'].map((name) => contacts.register(version(name, 5, 'own')));
   const [a, b] = sent as [EncodedContact, EncodedContact];
   const toHosts: EncodedContact[] = [];
-  const toHolders: string[] = [];
   const notHeld: unknown[] = [];
   const rejected: unknown[] = [];
   const answers = new Answers({
     contacts,
     arbitration,
     now: () => runtime.now(),
-    redelivery: {
-      toHolder: (_holder, id) => toHolders.push(id),
-      toHost: (contact) => toHosts.push(contact),
+    outboxes: {
+      record: () => {},
+      addForHostOf: (contact) => toHosts.push(contact),
       flush: async () => {},
     },
     holderCount: () => 4,
@@ -38,7 +37,7 @@ function announced() {
     if (isOfTarget) answers.handleSingle(nodes, encodedNodeOf('holder'), a);
     else answers.handleBatch(nodes, encodedNodeOf('holder'), sent);
   };
-  return { contacts, a, b, hear, toHosts, toHolders, notHeld, rejected };
+  return { contacts, a, b, hear, toHosts, notHeld, rejected };
 }
 
 describe('Answers', () => {
@@ -86,14 +85,6 @@ describe('Answers', () => {
     contacts.register(version('a', 7, 'own'));
     hear({ conflicts: [version('a', 6, 'elsewhere')] });
     expect(toHosts).to.deep.equal([]);
-  });
-
-  it('announces again to a holder that has not verified our address', () => {
-    for (const said of [{ deferred: true }, { dialBackFailed: true }]) {
-      const { a, b, hear, toHolders } = announced();
-      hear(said);
-      expect(toHolders).to.deep.equal([a.id, b.id]);
-    }
   });
 
   it('reports a contact once most holders have declined it', () => {

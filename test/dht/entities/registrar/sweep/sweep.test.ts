@@ -31,7 +31,7 @@ class Sweeping {
   sweep(ids: readonly ContactId[] = [...this.contacts.keys()]): Promise<void> {
     const sweep = new Sweep(
       {
-        queryField: 'announced',
+        change: 'announced',
         ids,
         contactOf: (id) => this.contacts.get(id),
         onAnswer: () => {},

@@ -1,0 +1,207 @@
+import { expect } from 'chai';
+import { DisgoverError, RequestRefused } from '../../../../../src/base/errors.js';
+import { PeerClosed } from '../../../../../src/base/evidence.js';
+import { limits } from '../../../../../src/base/limits.js';
+import { Alarms } from '../../../../../src/base/runtime/alarms.js';
+import { Patience } from '../../../../../src/base/runtime/patience.js';
+import type { EncodedContact } from '../../../../../src/base/wire/contact-codec.js';
+import type { Nodes } from '../../../../../src/base/wire/messages.js';
+import { type Change, Outboxes } from '../../../../../src/dht/entities/registrar/publish/outbox.js';
+import { VirtualRuntime } from '../../../../../src/testing/virtual-runtime.js';
+import { hostedAt } from '../../../../support/asked-hosts.js';
+import { encodedNodeOf } from '../../../../support/contacts.js';
+
+const MINUTE = 60_000;
+const holder = encodedNodeOf('holder');
+const [a, b] = [hostedAt('own', {}, 'a'), hostedAt('own', {}, 'b')];
+const timeout = new DisgoverError('REQUEST_TIMEOUT', 'no response');
+
+class Host {
+  readonly runtime = new VirtualRuntime();
+  readonly alarms = new Alarms(this.runtime);
+  readonly own = new Map([a, b].map((contact) => [contact.id, contact]));
+  readonly arrived: (readonly [Change, readonly EncodedContact[]])[] = [];
+  attempts = 0;
+  /** What each receiver responds. */
+  response: Partial<Nodes> | Error;
+  readonly outboxes = new Outboxes({
+    waitMs: () => 500,
+    now: () => this.runtime.now(),
+    alarms: this.alarms,
+    registrationOf: (id) => this.own.get(id),
+    send: async (_to, change, contacts) => {
+      this.attempts++;
+      await this.runtime.sleep(100);
+      if (this.response instanceof Error) throw this.response;
+      this.arrived.push([change, contacts]);
+      return { type: 'nodes', requestId: 0, contacts: [], conflicts: [], ...this.response };
+    },
+  });
+
+  constructor(response: Partial<Nodes> | Error = {}) {
+    this.response = response;
+  }
+
+  miss(...contacts: EncodedContact[]): void {
+    this.outboxes.record(holder, 'announced', contacts, 'missed');
+  }
+
+  missWithdrawal(contact: EncodedContact): void {
+    this.own.delete(contact.id);
+    this.outboxes.record(holder, 'withdrawn', [contact], 'missed');
+  }
+
+  /** Closes as a host with this many holders. */
+  drain(holderCount: number): Promise<EncodedContact[] | undefined> {
+    const lacking = this.outboxes.drain(
+      () => true,
+      holderCount,
+      new Patience(this.alarms, this.runtime, 5_000),
+    );
+    this.own.clear();
+    return this.runtime.run(Promise.resolve(lacking));
+  }
+}
+
+describe('Outboxes', () => {
+  it('tell an outranked host once, of all its ids in one frame', async () => {
+    const { outboxes, runtime, arrived } = new Host();
+    for (const name of ['a', 'b', 'a']) outboxes.addForHostOf(hostedAt('former', {}, name));
+    await runtime.run(outboxes.flush());
+    await runtime.advance(MINUTE);
+    expect([arrived, outboxes.size]).to.deep.equal([[['announced', [a, b]]], 0]);
+  });
+
+  it('send the present registrations to a holder within seconds of its return', async () => {
+    const host = new Host(timeout);
+    host.miss(a, b);
+    await host.runtime.advance(MINUTE);
+    const newer = hostedAt('own', { clock: 1 }, 'a');
+    host.own.set(a.id, newer).delete(b.id);
+    host.response = {};
+    await host.runtime.advance(11_000);
+    expect([host.arrived.at(-1), host.outboxes.size]).to.deep.equal([['announced', [newer]], 0]);
+  });
+
+  it('send a withdrawal that the holder has missed, instead of the contact', async () => {
+    const host = new Host();
+    host.miss(a);
+    host.missWithdrawal(a);
+    await host.runtime.advance(MINUTE);
+    expect(host.arrived).to.deep.equal([['withdrawn', [a]]]);
+  });
+
+  it('send no withdrawal of an id that is registered again', async () => {
+    const host = new Host();
+    host.missWithdrawal(a);
+    host.own.set(a.id, a);
+    await host.runtime.advance(MINUTE);
+    expect([host.attempts, host.outboxes.size]).to.deep.equal([0, 0]);
+  });
+
+  it('send a version that has replaced the one on the way', async () => {
+    const host = new Host();
+    host.miss(a);
+    await host.runtime.advance(5_050);
+    const newer = hostedAt('own', { clock: 1 }, 'a');
+    host.own.set(a.id, newer);
+    await host.runtime.advance(MINUTE);
+    expect(host.arrived.map(([, contacts]) => contacts)).to.deep.equal([[a], [newer]]);
+  });
+
+  it('send nothing that the holder has acknowledged to another sender meanwhile', async () => {
+    const host = new Host();
+    host.miss(a, b);
+    host.outboxes.record(holder, 'announced', [a], 'stored');
+    await host.runtime.advance(MINUTE);
+    expect(host.arrived).to.deep.equal([['announced', [b]]]);
+  });
+
+  for (const [receiver, response, isSentAgain] of [
+    ['has yet to verify our address', { deferred: true }, true],
+    ['has failed to dial us', { dialBackFailed: true }, true],
+    ['does not respond', timeout, true],
+    ['limits our rate', new RequestRefused('RATE_LIMITED', 'too fast'), true],
+    ['refuses the contact', new RequestRefused('STALE_SEQ', 'outdated'), false],
+    ['is closing', { unsure: 'closing' }, false],
+    ['has exited', new PeerClosed('CLOSED', 'goodbye'), false],
+    ['may not be dialled', new DisgoverError('DIAL_DENIED', 'not allowed'), false],
+  ] as const)
+    it(`${isSentAgain ? 'send again to' : 'give up'} a holder that ${receiver}`, async () => {
+      const host = new Host(response);
+      host.miss(a);
+      await host.runtime.advance(12_000);
+      expect(host.attempts).to.equal(isSentAgain ? 2 : 1);
+    });
+
+  it('give up a holder after 3 minutes, and a host when that host republishes', async () => {
+    const host = new Host(timeout);
+    host.miss(a);
+    host.outboxes.addForHostOf(hostedAt('former', {}, 'a'));
+    void host.outboxes.flush();
+    await host.runtime.advance(3 * MINUTE + 6_000);
+    expect(host.outboxes.size).to.equal(1);
+    await host.runtime.advance(limits.republishMs - 3 * MINUTE);
+    expect(host.outboxes.size).to.equal(0);
+  });
+
+  it('exist for a bounded number of receivers, each of which still takes further ids', async () => {
+    const host = new Host();
+    host.miss(a);
+    for (let i = 0; i < limits.sweepHosts; i++) host.outboxes.addForHostOf(hostedAt(`host-${i}`, {}, 'a'));
+    expect(host.outboxes.size).to.equal(limits.sweepHosts);
+    host.miss(b);
+    await host.runtime.advance(MINUTE);
+    expect(host.arrived).to.deep.equal([['announced', [a, b]]]);
+  });
+
+  it('keep only the latest 4,096 withdrawals for a holder', async () => {
+    const host = new Host();
+    const ended = Array.from({ length: 5_000 }, (_, i) => hostedAt('own', {}, `ended-${i}`));
+    for (const contact of ended) host.missWithdrawal(contact);
+    await host.runtime.advance(MINUTE);
+    const sent = host.arrived.flatMap(([, contacts]) => contacts);
+    expect([sent.length, sent.at(-1)]).to.deep.equal([4_096, ended.at(-1)]);
+  });
+
+  context('when the node closes', () => {
+    it('deliver what most holders lack, although the registrations have ended', async () => {
+      const host = new Host();
+      host.miss(a);
+      host.missWithdrawal(b);
+      expect(await host.drain(1)).to.deep.equal([]);
+      expect(host.arrived).to.deep.equal([
+        ['withdrawn', [b]],
+        ['announced', [a]],
+      ]);
+    });
+
+    it('send nothing that half of the holders have', async () => {
+      const host = new Host();
+      host.miss(a);
+      expect([await host.drain(2), host.attempts]).to.deep.equal([undefined, 0]);
+    });
+
+    for (const [receiver, response] of [
+      ['does not respond', timeout],
+      ['has no room', { declined: [0] }],
+      ['is closing too', { unsure: 'closing' }],
+    ] as const)
+      it(`report a contact whose holder ${receiver}`, async () => {
+        const host = new Host(response);
+        host.miss(a);
+        expect(await host.drain(1)).to.deep.equal([a]);
+      });
+
+    it('send nothing more and keep no timer', async () => {
+      const host = new Host(timeout);
+      host.miss(a);
+      host.outboxes.addForHostOf(hostedAt('former', {}, 'a'));
+      void host.outboxes.flush();
+      host.outboxes.close();
+      host.miss(b);
+      await host.runtime.advance(1_000);
+      expect([host.attempts, host.runtime.pendingTimers]).to.deep.equal([1, 0]);
+    });
+  });
+});
