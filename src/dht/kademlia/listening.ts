@@ -6,7 +6,6 @@ import { Joiners } from './join/joiners.js';
 import { Merger } from './join/merger.js';
 import { OwnPort } from './join/own-port.js';
 import { PortChecks } from './join/port-checks.js';
-import { Reachability } from './join/reachability.js';
 import type { Kademlia } from './kademlia.js';
 import { LostLinks } from './routing/lost-links.js';
 
@@ -14,7 +13,6 @@ export interface ListeningParts {
   joiners: Joiners;
   ownPort: OwnPort;
   portChecks: PortChecks;
-  reachability: Reachability;
   lostLinks: LostLinks;
   merger: Merger;
 }
@@ -24,7 +22,6 @@ export async function addListeningParts(client: Kademlia): Promise<void> {
   node.joiners = new Joiners(node);
   node.ownPort = new OwnPort(node);
   node.portChecks = new PortChecks(node);
-  node.reachability = new Reachability(node);
   node.lostLinks = new LostLinks(node);
   node.merger = new Merger(node);
   node.answerFindNode = (request, session) => answerFindNode(request, session, node);

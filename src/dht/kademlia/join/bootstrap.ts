@@ -23,7 +23,6 @@ import { Join, type JoinDeps } from './join.js';
 import { JoinReports } from './join-reports.js';
 import type { OwnPort } from './own-port.js';
 import { ENOUGH_NODES, type Peers } from './peers.js';
-import type { Reachability } from './reachability.js';
 import type { SeedOrigin } from './seed-list.js';
 import type { SelfLookup } from './self-lookup.js';
 import { Sources } from './sources.js';
@@ -33,8 +32,7 @@ export interface BootstrapDeps
   readonly selfLookup: SelfLookup;
   readonly peers: Peers;
   /** These two are absent at a client-only node. */
-  readonly ownPort: Pick<OwnPort, 'onUnreached'> | undefined;
-  readonly reachability: Reachability | undefined;
+  readonly ownPort: OwnPort | undefined;
 }
 
 const CONNECTION_CHECK_MS = 5_000;
@@ -154,19 +152,13 @@ export class Bootstrap implements BootstrapView {
   /** Called when a node enters the routing table. */
   onNodeAdded(node: EncodedContact): void {
     this.#deps.selfLookup.onNode(node);
-    this.#deps.reachability?.onNodeAdded(node);
+    this.#deps.ownPort?.onNodeAdded(node);
     this.#join.update();
   }
 
   /** Called when a node leaves the routing table. */
   onNodeGone(id: ContactId): void {
     this.#join.onNodeGone(id);
-  }
-
-  /** Called when a peer says that it cannot dial us. The result of `start` does not depend on so early a report. */
-  onUnreached(peer: EncodedContact): void {
-    this.#deps.ownPort?.onUnreached();
-    if (this.wasJoined) this.#deps.reachability?.onUnreached(peer);
   }
 
   updateState(): void {
@@ -190,7 +182,7 @@ export class Bootstrap implements BootstrapView {
     const clockShiftMs = wallClock(runtime) - runtime.now();
     return explain({
       join: this.#join,
-      whyUndiallable: this.#deps.reachability?.whyUndiallable,
+      whyUndiallable: this.#deps.ownPort?.whyUndiallable,
       sources: this.#sources.all,
       expected,
       isInTable,
@@ -229,7 +221,7 @@ export class Bootstrap implements BootstrapView {
       askSeed: (seed, request) => peers.askSeed(seed, request),
       resolveName: (address) => this.#resolveName(address),
       mayLeadElsewhere: (seed) => !this.#isOwnAddress(seed),
-      isUndiallable: () => this.#deps.reachability?.isUndiallable === true,
+      isUndiallable: () => this.#deps.ownPort?.isUndiallable === true,
       selfLookup,
       networkSize: () => routing.networkSize,
       hasNodes: () => routing.size > 0,
@@ -262,7 +254,7 @@ export class Bootstrap implements BootstrapView {
   #reportState(state: JoinState): void {
     const { reports, routing } = this.#deps;
     // In a smaller group, the polls of the seeds show whether we can be dialled.
-    if (state === 'joined' && routing.size >= ENOUGH_NODES) this.#deps.reachability?.askNeighbourLater();
+    if (state === 'joined' && routing.size >= ENOUGH_NODES) this.#deps.ownPort?.askNeighbourLater();
     this.#reports.onState(state);
     reports.state(state);
   }

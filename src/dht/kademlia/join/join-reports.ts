@@ -8,12 +8,12 @@ import type { KademliaDeps } from '../deps.js';
 import { addressOfSeed, DeadSeeds, SEED_DOWN_MS, SEED_FAILED, seedFields } from './dead-seeds.js';
 import { REJECTED_HINT } from './explain.js';
 import type { Join } from './join.js';
-import type { Reachability } from './reachability.js';
+import type { OwnPort } from './own-port.js';
 import { isListed, type KnownSeed } from './seed-list.js';
 import type { SourceWatch } from './source-watch.js';
 
 export type JoinReportsDeps = Pick<KademliaDeps, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> & {
-  readonly reachability: Reachability | undefined;
+  readonly ownPort: OwnPort | undefined;
 };
 
 const DOWN_CODES: ReadonlySet<FaultCode> = new Set([
@@ -83,13 +83,13 @@ export class JoinReports {
   }
 
   onState(state: JoinState): void {
-    const { options, reachability } = this.#deps;
+    const { options, ownPort } = this.#deps;
     const { wasJoined, seeds } = this.#join;
     this.#deadSeeds.review();
     const needsPeers = options.expected !== 1;
     const hasFailedSeed = seeds.askable.some(({ fault }) => fault !== undefined);
     if (state !== 'alone' && state !== 'isolated') return;
-    if (reachability?.isUndiallable) reachability.reportUndiallable(SETTLE_MS);
+    if (ownPort?.isUndiallable) ownPort.reportUndiallable(SETTLE_MS);
     else if (!wasJoined && (state === 'isolated' || hasFailedSeed)) this.#onJoinFailed(hasFailedSeed);
     else if (needsPeers) this.#onLackingPeers(state);
   }

@@ -29,7 +29,6 @@ import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
 import type { LostLinks } from '../routing/lost-links.js';
 import type { Routing } from '../routing/routing.js';
-import type { Bootstrap } from './bootstrap.js';
 import type { SeedAnswer, SeedRequest } from './join.js';
 import type { Joiners } from './joiners.js';
 import type { OwnPort } from './own-port.js';
@@ -73,7 +72,6 @@ export interface PeersDeps {
   readonly alarms: Alarms;
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
-  readonly bootstrap: Pick<Bootstrap, 'onUnreached'>;
   readonly dialPolicy: DialPolicy;
   readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
@@ -397,7 +395,7 @@ export class Peers {
       { target: { key: target } },
       { once: isLargeGroup },
       ({ contacts, dialBackFailed }) => {
-        if (dialBackFailed) this.#deps.bootstrap.onUnreached(contact);
+        if (dialBackFailed) this.#deps.ownPort?.onUnreached(contact);
         this.#verifyBridges(contacts);
         return contacts;
       },
@@ -468,7 +466,7 @@ export class Peers {
   #askForOurNeighbours(seed: DialTarget) {
     const { self, client } = this.#deps;
     const readReply = ({ contacts, dialBackFailed }: Nodes, session: Session) => {
-      if (dialBackFailed) this.#deps.bootstrap.onUnreached(session.peer as EncodedContact);
+      if (dialBackFailed) this.#deps.ownPort?.onUnreached(session.peer as EncodedContact);
       return { listedNodes: contacts, session };
     };
     return client.findNode(seed, { target: { key: self.contact.key } }, {}, readReply);
