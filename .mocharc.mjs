@@ -10,7 +10,12 @@ export default {
     // Simulations make much short-lived garbage. A larger young generation saves a tenth of their time.
     'max-semi-space-size=64',
   ],
-  require: ['test/support/seed.ts', 'test/support/state-home.ts', 'test/support/leaks.ts'],
+  require: [
+    'test/support/seed.ts',
+    'test/support/state-home.ts',
+    'test/support/leaks.ts',
+    'test/support/invariants.ts',
+  ],
   // leaks.ts reports what is left open, so nothing is hidden by this.
   exit: true,
   reporter: './tools/reporter.mjs',

@@ -80,7 +80,7 @@ export { base64Of, bytesOfBase64 } from './base/id/base64.js';
 export { utf8 } from './base/id/bytes.js';
 export type { ContactId } from './base/id/contact-id.js';
 export { Identity, idOfKey, isSigned, KEY_ID_BYTES } from './base/identity/identity.js';
-export { limits } from './base/limits.js';
+export { pluginLimits as limits } from './base/limits.js';
 export { Dials } from './base/links/dials.js';
 export { type MessageCarrier, MessageLink } from './base/links/message-link.js';
 export { WaitingFrames } from './base/links/waiting-frames.js';

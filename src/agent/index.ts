@@ -1,6 +1,6 @@
 // The package path `disgover/agent`.
 //
-// The comments of this folder use the terms of the glossary in docs/start/glossary.md, and those of the cluster,
+// The comments of this folder use the terms of the glossary in docs/start/concepts.md, and those of the cluster,
 // which ../cluster/index.ts lists. For records, see registry/record.ts.
 
 export { startAgent } from './agent.js';

@@ -1,6 +1,6 @@
 // The package path `disgover/cluster`.
 //
-// The comments of this folder use the terms of the glossary in docs/start/glossary.md. Other terms are defined in
+// The comments of this folder use the terms of the glossary in docs/start/concepts.md. Other terms are defined in
 // the file that introduces them:
 //
 //   row, origin, position      directory/batch.ts

@@ -1,6 +1,6 @@
 // The package path `disgover/control`.
 //
-// The comments of this folder use the terms of the glossary in docs/start/glossary.md. For decisions, epochs and
+// The comments of this folder use the terms of the glossary in docs/start/concepts.md. For decisions, epochs and
 // positions, see ../cluster/control/decisions.ts. For rows, see ../cluster/directory/batch.ts.
 
 export type {

@@ -12,7 +12,7 @@ describe('an approval', () => {
       await world.group.get('b').close();
       await world.runtime.sleep(20_000);
       expect(world.member('a').control.members).to.equal(1);
-      await control.log?.compact(0);
+      await (control.log ?? expect.fail('the log is not open')).compact(0);
       await world.stop('a');
       await world.lead('a', [], MANUAL);
       await world.join('b', ['a']);
@@ -39,15 +39,19 @@ describe('an approval', () => {
     }),
   );
 
-  for (const who of ['controller', 'node', 'node, which starts just after it'])
+  for (const { seedAt, startsFirst } of [
+    { seedAt: 'controller', startsFirst: 'node' },
+    { seedAt: 'node', startsFirst: 'node' },
+    { seedAt: 'node', startsFirst: 'controller' },
+  ])
     it(
-      `is needed by a node that runs before the control plane begins, with a seed at the ${who}`,
+      `is needed by a node that runs before the control plane begins (the ${seedAt} has a seed, the ${startsFirst} starts first)`,
       recovering(async (world) => {
-        const isOwn = who === 'controller';
-        if (!who.includes('after')) await world.join('b', isOwn ? [] : ['a']);
-        const leading = world.lead('a', isOwn ? ['b'] : [], MANUAL);
+        const joinNode = () => world.join('b', seedAt === 'node' ? ['a'] : []);
+        if (startsFirst === 'node') await joinNode();
+        const leading = world.lead('a', seedAt === 'controller' ? ['b'] : [], MANUAL);
         await world.runtime.sleep(500);
-        if (who.includes('after')) await world.join('b', ['a']);
+        if (startsFirst === 'controller') await joinNode();
         const control = await leading;
         await world.until(['a'], ({ guests }) => guests.length === 1, 15_000);
         await world.until(['b'], ({ control }) => control.state === 'guest', 1_000);

@@ -1,5 +1,6 @@
 // Runs a history of any family on real nodes in virtual time, and shrinks a wrong one.
 
+import { checkInvariants } from '../../src/base/invariant.js';
 import { type Choose, chooser } from '../support/choose.js';
 import { type History, titleOf } from './history.js';
 import type { Print, Scene } from './scene.js';
@@ -46,7 +47,9 @@ export async function run<Own extends Scene>(
     }
     await family.end(scene, choose);
   };
-  await scene.guarded(() => scene.runtime.run(play, { maxMs: MAX_STEP_MS * (history.steps.length + 2) }));
+  checkInvariants();
+  const maxMs = MAX_STEP_MS * (history.steps.length + 2);
+  await scene.guarded(() => scene.runtime.run(play, { maxMs }).finally(checkInvariants));
   return scene;
 }
 

@@ -1,7 +1,7 @@
 // Metrics of the process, under the usual names for Prometheus. The default metrics of `prom-client` are not
 // used, because they leave timers and observers behind for each agent in the process.
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { type EventLoopUtilization, performance } from 'node:perf_hooks';
 import type { ScrapedMetrics } from './scraped-metrics.js';
 
@@ -39,16 +39,5 @@ function openFiles(): number {
     return readdirSync('/proc/self/fd').length;
   } catch {
     return 0;
-  }
-}
-
-/** How many files the process may open; `undefined` where the system does not report it. */
-export function maxOpenFiles(): number | undefined {
-  try {
-    return (
-      Number(/^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]) || undefined
-    );
-  } catch {
-    return undefined;
   }
 }

@@ -34,7 +34,6 @@ import type { Probe } from './probe.js';
 import { CheckPolicy } from './probes/policy.js';
 import { Prober } from './probes/prober.js';
 import { type PutOptions, Puts, type Registered } from './puts.js';
-import { Reconciler } from './reconciler.js';
 import {
   checksWithout,
   clientsOf,
@@ -43,6 +42,7 @@ import {
   type RegistrationRecord,
   stateOf,
 } from './record.js';
+import { RecordPublisher } from './record-publisher.js';
 import { Records } from './records.js';
 import { restore } from './restore.js';
 import { HOST_MS, isLiving, Rivals } from './rivals.js';
@@ -83,7 +83,7 @@ export class Registry implements RowListener {
   readonly #puts: Puts;
   readonly #deletes: Deletes;
   readonly #maintenance: AgentMaintenance;
-  readonly #reconciler: Reconciler;
+  readonly #publisher: RecordPublisher;
   readonly #storedTombstones: StoredTombstones;
   #onMembers = (_id: ContactId) => {};
 
@@ -101,7 +101,7 @@ export class Registry implements RowListener {
       stamps,
       parts,
       prober,
-      onPublished: (id, cause) => this.#reconciler.onPublished(id, cause),
+      onPublished: (id, cause) => this.#publisher.onPublished(id, cause),
     });
     this.#order = new WriteOrder({ ...deps, records: this.#records });
     const shared = {
@@ -115,11 +115,11 @@ export class Registry implements RowListener {
     const preconditions = new Preconditions(shared);
     this.#preconditions = preconditions;
     const find = this.find.bind(this);
-    const isAnnouncing = (id: ContactId) => this.#reconciler.isAnnouncing(id);
+    const isAnnouncing = (id: ContactId) => this.#publisher.isAnnouncing(id);
     this.#puts = new Puts({ ...shared, preconditions, policy, prober, find, isAnnouncing });
     this.#deletes = new Deletes({ ...shared, preconditions, find });
     this.#maintenance = new AgentMaintenance(shared);
-    this.#reconciler = new Reconciler(shared);
+    this.#publisher = new RecordPublisher(shared);
     this.#storedTombstones = new StoredTombstones({ ...deps, save: (id) => this.onTombstone(id) });
   }
 
@@ -428,7 +428,7 @@ export class Registry implements RowListener {
       ? this.#deletes.delete(id, options)
       : this.release(id, options));
     // The client's next put may go to another agent, and must not merge with the entity that has ended.
-    await this.#rivals.until(() => !this.#reconciler.isWithdrawingMerge(id), HOST_MS);
+    await this.#rivals.until(() => !this.#publisher.isWithdrawingMerge(id), HOST_MS);
     return isDeleted;
   }
 
@@ -443,7 +443,7 @@ export class Registry implements RowListener {
     const record = this.#records.get(id);
     const isAlone =
       listings.length === 1 && listings[0]?.contact === record?.contact && listings[0]?.status !== 'deleted';
-    if (record !== undefined && (record.isStandby || !isAlone)) this.#reconciler.review(id);
+    if (record !== undefined && (record.isStandby || !isAlone)) this.#publisher.review(id);
   }
 
   onMember(id: ContactId): void {
@@ -458,12 +458,12 @@ export class Registry implements RowListener {
 
   onTombstone(id: ContactId): void {
     this.#records.saveTombstones(id);
-    if (this.#rivals.hasTombstoneOfFormerKey(id)) this.#reconciler.reviewConsulServices();
+    if (this.#rivals.hasTombstoneOfFormerKey(id)) this.#publisher.reviewConsulServices();
   }
 
   /** Stops leases and checks, and refuses further writes. */
   close(): Promise<void> {
-    this.#reconciler.stop();
+    this.#publisher.stop();
     return this.#records.close();
   }
 

@@ -93,7 +93,7 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
   const isDeleted = rivals.isDeleted(kept);
   const record = isDeleted ? kept : withTrustedStamp(deps, kept);
   const winner = rivals.winnerOver(record);
-  // If the winner is earlier, the reconciler gives the restored record the next version.
+  // If the winner is earlier, the publisher gives the restored record the next version.
   const hasLost = winner !== undefined && !(winner.state && stamps.follows(record.stamp, winner.state.stamp));
   if (isDeleted && rivals.isRepeated(record)) await takeBack(deps, record);
   else if (isDeleted) records.dropStored(record, DELETED);

@@ -10,15 +10,20 @@ const ASSUMED_LIMIT = 8_192;
 
 let limit: number | undefined;
 
+/** How many files the process may open; `undefined` where the system does not report it. */
+export function maxOpenFiles(): number | undefined {
+  try {
+    return (
+      Number(/^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]) || undefined
+    );
+  } catch {
+    return undefined;
+  }
+}
+
 /** 0 while no descriptor is left even to read it. */
 export function descriptorLimit(): number {
-  try {
-    limit ??= Number(
-      /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? ASSUMED_LIMIT,
-    );
-  } catch (error) {
-    if (!isExhausted(error)) limit = ASSUMED_LIMIT;
-  }
+  limit ??= maxOpenFiles() ?? (isOutOfDescriptors() ? undefined : ASSUMED_LIMIT);
   return limit ?? 0;
 }
 

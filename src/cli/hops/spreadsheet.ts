@@ -1,6 +1,5 @@
 // Splits a table as spreadsheets and scripts save it, and reads its numbers in either notation.
 
-import { isUtf8 } from 'node:buffer';
 import { decodeText } from '../../io/files/decode-text.js';
 import { checkRoom } from './memory.js';
 
@@ -28,8 +27,6 @@ const [LINE_BYTES, CELL_BYTES] = [400, 60];
 const MAX_LINE_LENGTH = 2_000_000;
 const NUMERIC = /^[-+−]?[.,]?\d[\d.,'’\s]*(?:[eE][-+]?\d+)?\s*(?:[mM][sS]|[uµμn]?s)?$/;
 export const SPACED_CELL = /(?:"[^"]*"|[^"\s]+|")+/g;
-/** What may be one character of UTF-8, in bytes read as Latin-1. */
-const SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
 
 /** Whether the cell is meant as a number. The pattern takes quadratic time in a long cell. */
 export const isNumeric = (cell: string): boolean => cell.length < 100 && NUMERIC.test(cell);
@@ -43,7 +40,7 @@ export function readSheet(saved: Uint8Array, fail: (detail: string) => never): S
     'the lines of --latency',
     saved.reduce((sum, byte) => sum + (costs[byte] as number), 0),
   );
-  const { text, fault } = decodeText(escaped(saved));
+  const { text, fault } = decodeText(saved);
   // Some systems write an accented letter as two characters, and a file can have rows from several.
   const allLines = text
     .normalize()
@@ -59,14 +56,6 @@ export function readSheet(saved: Uint8Array, fail: (detail: string) => never): S
   const numbers = rows.flatMap(({ cells }) => cells.filter(isNumeric).map(bare));
   const numberOf = readerOf(numbers, separator);
   return { rows: rows.filter(({ cells }) => cells.length > 0), numberOf, separator, fault };
-}
-
-/** Writes the bytes of an old encoding as `%f6`, so that names stay distinct. UTF-16 has zero bytes. */
-function escaped(saved: Uint8Array): string | Uint8Array {
-  if (isUtf8(saved) || saved.includes(0)) return saved;
-  const text = Buffer.from(saved).toString('latin1');
-  const decode = (bytes: Buffer) => (isUtf8(bytes) ? bytes.toString() : `%${bytes.toString('hex')}`);
-  return text.replace(SEQUENCE, (sequence) => decode(Buffer.from(sequence, 'latin1')));
 }
 
 /** Without a separator, blanks separate the cells. */

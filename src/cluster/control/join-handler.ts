@@ -1,4 +1,7 @@
 // Answers requests for admission. The leading controller decides; other members forward the request to it.
+//
+// A request and its answer are JSON objects with an id, so they travel as contacts, whose codec checks their size and depth.
+// A request with the field `denials` asks for nothing else: it hands the leader what its log has lost (`lost-denials.ts`).
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { AskOptions, ExtensionHost } from '../../base/contracts/extension.js';

@@ -15,7 +15,7 @@ import { joined, LONG_AGO, type MemberUpdate, updateBytes } from './member-updat
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
 import type { MemberNetwork } from './network.js';
 import { ProbeOrder } from './probe-order.js';
-import { Prober } from './prober.js';
+import { MemberProber } from './prober.js';
 import { hasEnded, isLiving } from './state.js';
 import { Suspicions } from './suspicions.js';
 
@@ -55,7 +55,7 @@ export class Members {
   readonly #health = new LocalHealth();
   readonly #suspicions: Suspicions;
   readonly #order: ProbeOrder;
-  readonly #prober: Prober;
+  readonly #prober: MemberProber;
   /** The suspect and dead members whose addresses have refused a connection. Bounded by the members. */
   readonly #refusing = new Set<ContactId>();
   #contestedAt = Number.NEGATIVE_INFINITY;
@@ -83,7 +83,7 @@ export class Members {
     const isProbed = (id: ContactId) => isLiving(this.#list.get(id)) && this.#isNeighbour(id);
     const ids = () => Array.from(this.#list, ({ contact }) => contact.id);
     this.#order = new ProbeOrder(runtime, () => ids().filter(isProbed));
-    this.#prober = new Prober({
+    this.#prober = new MemberProber({
       periodMs: deps.probeMs,
       alarms: this.#alarms,
       network,

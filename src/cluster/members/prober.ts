@@ -11,7 +11,7 @@ import type { MemberNetwork } from './network.js';
 const TRIES = 4;
 const HELPERS = 3;
 
-export interface ProberDeps {
+export interface MemberProberDeps {
   /** Multiplied by `LocalHealth.factor`, like all times in this file. */
   readonly periodMs: number;
   readonly alarms: Alarms;
@@ -25,13 +25,13 @@ export interface ProberDeps {
   onSilent(id: ContactId, isRefused: boolean): void;
 }
 
-export class Prober {
-  readonly #deps: ProberDeps;
+export class MemberProber {
+  readonly #deps: MemberProberDeps;
   // At most one per member. Each ends with its period.
   readonly #probes = new Map<ContactId, Probe>();
   #turn: Alarm | undefined;
 
-  constructor(deps: ProberDeps) {
+  constructor(deps: MemberProberDeps) {
     this.#deps = deps;
   }
 
@@ -61,7 +61,7 @@ export class Prober {
 
 class Probe {
   readonly #contact: EncodedContact;
-  readonly #deps: ProberDeps;
+  readonly #deps: MemberProberDeps;
   readonly #onEnd: () => void;
   readonly #factor: number;
   #alarm: Alarm | undefined;
@@ -69,7 +69,7 @@ class Probe {
   #silent = 0;
   #hasEnded = false;
 
-  constructor(contact: EncodedContact, deps: ProberDeps, onEnd: () => void) {
+  constructor(contact: EncodedContact, deps: MemberProberDeps, onEnd: () => void) {
     this.#contact = contact;
     this.#deps = deps;
     this.#onEnd = onEnd;

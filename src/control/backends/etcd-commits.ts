@@ -8,8 +8,9 @@ import type { EtcdGateway } from './etcd-gateway.js';
 import { decode, encode, type Header, type KeyValue } from './etcd-keys.js';
 
 /** The lease of the marks, so that they are deleted after their process has exited. */
-const MARK_SECONDS = 600;
-const MARK_MS = 300_000;
+const LEASE_SECONDS = 600;
+/** A mark is reused for half of its lease, so that it outlasts every attempt of its last commit. */
+const REUSE_MS = (LEASE_SECONDS * 1_000) / 2;
 
 interface Mark {
   /** The key in base64. */
@@ -56,9 +57,9 @@ export class EtcdCommits {
       // The first attempt was refused, but a later one may still take effect. Asking again settles it.
       if (isRefusedForNow(answer) && attempts > 1) answer = await ask();
       const outcome = outcomeOf(answer, count, mark.revision);
-      if (outcome === undefined && attempts > 1)
+      if (outcome === 'mark lost' && attempts > 1)
         throw new DisgoverError('CONTROL_UNAVAILABLE', 'it is not known whether a change was written');
-      if (outcome === undefined) continue;
+      if (outcome === 'mark lost') continue;
       mark.revision = outcome.revision ?? mark.revision;
       this.#marks.push(mark);
       return outcome.isWritten ? Number(outcome.revision) : undefined;
@@ -67,10 +68,10 @@ export class EtcdCommits {
 
   async #take(): Promise<Mark> {
     const mark = this.#marks.pop();
-    if (mark !== undefined && this.#gateway.runtime.now() < mark.openedAt + MARK_MS) return mark;
+    if (mark !== undefined && this.#gateway.runtime.now() < mark.openedAt + REUSE_MS) return mark;
     const openedAt = this.#gateway.runtime.now();
     const { ID: lease } = await this.#gateway.call<{ ID: string }>('lease/grant', () => ({
-      TTL: MARK_SECONDS,
+      TTL: LEASE_SECONDS,
     }));
     const key = encode(this.#prefix + Buffer.from(this.#gateway.runtime.randomBytes(12)).toString('hex'));
     const answer = await this.#gateway.call<TxnAnswer>('kv/txn', () => ({
@@ -113,16 +114,16 @@ function isRefusedForNow({ succeeded, responses }: TxnAnswer): boolean {
   return !succeeded && responses?.[0]?.response_txn === undefined;
 }
 
-/** Undefined if the mark no longer exists, or a restored backup has put it back from revision `before`. */
-function outcomeOf(answer: TxnAnswer, count: number, before: string): Outcome | undefined {
+/** The mark is lost if it no longer exists, or a restored backup has put it back from revision `before`. */
+function outcomeOf(answer: TxnAnswer, count: number, before: string): Outcome | 'mark lost' {
   const { revision } = answer.header;
   if (answer.succeeded) return { isWritten: true, revision };
   const refusal = answer.responses?.[0]?.response_txn;
   if (refusal?.succeeded) return { isWritten: false, revision };
   const mark = markIn(refusal ?? answer);
-  if (mark === undefined) return undefined;
+  if (mark === undefined) return 'mark lost';
   const value = decode(mark.value);
-  if (mark.mod_revision !== before && !value.startsWith(`${count} `)) return undefined;
+  if (mark.mod_revision !== before && !value.startsWith(`${count} `)) return 'mark lost';
   return { isWritten: value === `${count} written`, revision: mark.mod_revision };
 }
 

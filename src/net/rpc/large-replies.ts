@@ -6,6 +6,7 @@
 //
 // Invariant: a large reply is sent only if it leaves its link uncongested, and at most MAX_BYTES of them wait.
 
+import { invariant } from '../../base/invariant.js';
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { Session } from '../session/session.js';
@@ -57,6 +58,10 @@ export class LargeReplies {
       this.#bytes -= reply.bytes;
       if (!isHopeless) reply.send();
     }
+    invariant(
+      'the waiting replies stay within their bound',
+      () => 0 <= this.#bytes && this.#bytes <= MAX_BYTES,
+    );
     const nextPolls = queue.length < waiting ? 0 : polls + 1;
     if (queue.length > 0) this.#deps.alarms.after(POLL_MS, () => this.#drain(session, queue, nextPolls));
   }

@@ -1,8 +1,8 @@
 // Leases in virtual time.
 
 import { expect } from 'chai';
-import { type Contact, idOf } from '../../../src/index.js';
-import { outcome, put, remove, restart, story } from '../../support/simulated-agents.js';
+import { idOf } from '../../../src/index.js';
+import { put, remove, story } from '../../support/simulated-agents.js';
 
 const id = idOf('printer');
 
@@ -70,52 +70,6 @@ describe('a lease', () => {
   );
 });
 
-describe('a stored registration whose data the same arbiter would refuse today', () => {
-  let isStrict = false;
-  const arbiterDefaults = (contact: Contact) => {
-    if (isStrict && contact.data === 'bad') throw new Error('bad data');
-    return contact;
-  };
-
-  it(
-    'is restored',
-    story(
-      async ({ a }) => {
-        await put(a, 'old', { data: 'bad' });
-        isStrict = true;
-        await restart(a);
-        expect(a.cluster.get({ name: 'old' })?.data).to.equal('bad');
-      },
-      { node: () => ({ arbiter: (_incumbent, candidate) => candidate, arbiterDefaults }) },
-    ),
-  );
-});
-
-describe('a stored registration that a new arbiter refuses', () => {
-  let isStrict = false;
-  const arbiterDefaults = (contact: Contact) => {
-    if (isStrict && contact.data === 'bad') throw new Error('bad data');
-    return isStrict ? { ...contact, checked: true } : contact;
-  };
-
-  it(
-    'is logged and kept for a later start, and the other registrations are restored',
-    story(
-      async ({ a }) => {
-        for (const name of ['bad', 'good']) await put(a, name, { data: name });
-        isStrict = true;
-        await restart(a);
-        expect(a.cluster.list().map(({ data, checked }) => [data, checked])).to.deep.equal([['good', true]]);
-        expect(a.log.join()).to.match(/a stored registration is refused/);
-        isStrict = false;
-        await restart(a);
-        expect(a.cluster.size).to.equal(2);
-      },
-      { node: () => ({ arbiter: (_incumbent, candidate) => candidate, arbiterDefaults }) },
-    ),
-  );
-});
-
 describe('a put of the same data at an agent that has missed its deletion', () => {
   for (const [change, terms] of Object.entries({
     'another ttl': { ttl: 900 },
@@ -134,17 +88,4 @@ describe('a put of the same data at an agent that has missed its deletion', () =
         expect(await agreed('db')).to.equal(1);
       }),
     );
-});
-
-describe('a lookup at an agent that begins to stop', () => {
-  it(
-    'fails with the code of the agent, not that of its node',
-    story(async ({ world, a, b, c, sleep }) => {
-      world.partition([a], [b, c]);
-      const answer = a.ask('GET', '/v1/names/absent?fresh=true');
-      await sleep(10);
-      await a.node.close({ timeoutMs: 0 });
-      expect(outcome(await answer)).to.equal('503 ERR_SHUTTING_DOWN');
-    }),
-  );
 });

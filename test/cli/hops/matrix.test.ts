@@ -32,15 +32,10 @@ describe('parseMatrix', () => {
     'dots between thousands': NAMED.replaceAll(',', ';').replaceAll('.', ',').replaceAll('1200', '1.200'),
     'commas between thousands': NAMED.replaceAll('1200', '"1,200"'),
     'commas in names': NAMED.replaceAll('us', '"Ashburn, US"'),
-    'names in Windows-1252': Buffer.from(NAMED.replaceAll('eu', 'Zürich'), 'latin1'),
     'an upper triangle with blanks': 'eu us ap\neu 0 80.5 1200\nus 0 150\nap 0',
     'a lower triangle with blanks': 'eu us ap\neu 0\nus 80.5 0\nap 1200 150 0',
     'gaps between aligned values':
       '     eu    us    ap\neu       80.5  1200\nus 80.5         150\nap 1200   150',
-    'names that differ only in bytes of an old encoding': Buffer.from(
-      PAIRS.replaceAll('eu', 'ö').replaceAll('us', 'ä'),
-      'latin1',
-    ),
     'the unit of a column': 'from,to,rtt_us\neu,us,80500\neu,ap,1200000\nus,ap,150000',
     'the unit in the corner': 'rtt (s),eu,us,ap\neu,0,0.0805,1.2\nus,,0,0.15\nap,,,0',
     'other units in cells': 'eu,us,80500us\neu,ap,1.2 s\nus,ap,150000µs',
@@ -160,6 +155,11 @@ describe('parseMatrix', () => {
     ['0,1,2\n1,0,90\n2,90,0', 'may be the numbers of the sites'],
     ['0,0\n0,0', 'all round trips are 0'],
   ];
+  it('refuses names in Latin-1, and says how to save the file', () => {
+    const saved = Buffer.from('Zürich,Zärich,80', 'latin1');
+    expect(expectThrowsCode(() => parse(saved), 'ERR_BAD_MATRIX').message).to.include('save it as UTF-8');
+  });
+
   for (const [saved, message] of refused) {
     it(`refuses ${JSON.stringify(saved)}`, () => {
       expect(expectThrowsCode(() => parse(saved), 'ERR_BAD_MATRIX').message).to.include(message);

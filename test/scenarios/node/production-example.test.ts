@@ -74,7 +74,7 @@ class Deployment {
     return runtime.run(whole, { maxMs: 120 * MINUTE });
   }
 
-  /** Resolves when the host is ready, as a deploy would wait. */
+  /** Resolves when the host is ready, or after a minute, when a deploy would go on without it. */
   async start(ip: string): Promise<void> {
     const { runtime, network } = this.nodes;
     this.targets.add(ip);

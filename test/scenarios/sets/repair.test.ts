@@ -3,17 +3,20 @@ import type { Disgover } from '../../../src/index.js';
 import { POOL, partOf } from '../../support/worker-pools.js';
 import { sizeAt, withPool } from './pool.js';
 
+/** The pool begins with 50 workers of its keeper, and the writer adds 50. */
+const BOTH_PARTS = 100;
+
 describe('the holders of a set without leases @slow', function () {
   this.timeout(120_000);
 
-  for (const [count, replicas, others, apartMs, exit] of [
-    [24, 3, 4, 100_000, 'closes'],
-    [24, 3, 4, 100_000, 'crashes'],
-    [24, 3, 0, 100_000, 'closes'],
-    [10, 20, 1, 0, 'closes'],
-    [10, 20, 1, 0, 'crashes'],
-    [30, 20, 1, 100_000, 'closes'],
-  ] as const)
+  for (const { count, replicas, others, apartMs, exit } of [
+    { count: 24, replicas: 3, others: 4, apartMs: 100_000, exit: 'closes' },
+    { count: 24, replicas: 3, others: 4, apartMs: 100_000, exit: 'crashes' },
+    { count: 24, replicas: 3, others: 0, apartMs: 100_000, exit: 'closes' },
+    { count: 10, replicas: 20, others: 1, apartMs: 0, exit: 'closes' },
+    { count: 10, replicas: 20, others: 1, apartMs: 0, exit: 'crashes' },
+    { count: 30, replicas: 20, others: 1, apartMs: 100_000, exit: 'closes' },
+  ])
     it(`get the elements of a host that ${exit} ${apartMs} ms into a partition (${others + 2} of ${count} nodes, ${replicas} replicas)`, () =>
       withPool({ count, replicas }, async ({ group, nodes, keeper, writer, sleep }) => {
         const heal = group.cutOff([keeper, writer, ...nodes.slice(nodes.length - others)]);
@@ -24,7 +27,7 @@ describe('the holders of a set without leases @slow', function () {
         else group.kill(writer);
         heal();
         await sleep(60_000);
-        for (const node of nodes) expect(await sizeAt(node)).to.equal(100);
+        for (const node of nodes) expect(await sizeAt(node)).to.equal(BOTH_PARTS);
       }));
 
   for (const closing of [3, 6, 12])
@@ -34,10 +37,10 @@ describe('the holders of a set without leases @slow', function () {
         await group.take(writer).close();
         await Promise.all(nodes.slice(0, closing).map((node) => group.take(node).close()));
         await sleep(1_000);
-        expect(await sizeAt(keeper)).to.equal(100);
+        expect(await sizeAt(keeper)).to.equal(BOTH_PARTS);
         await keeper.unregister(POOL);
         await sleep(40_000);
-        expect(await sizeAt(nodes.at(-1) as Disgover)).to.equal(100);
+        expect(await sizeAt(nodes.at(-1) as Disgover)).to.equal(BOTH_PARTS);
       }));
 
   it('keep all elements of a set without hosts when the group grows and shrinks again', () =>
@@ -51,6 +54,6 @@ describe('the holders of a set without leases @slow', function () {
       await keeper.register(partOf(2, 1));
       await Promise.all(newcomers.map((node) => group.take(node).close()));
       await sleep(60_000);
-      for (const node of group.all) expect(await sizeAt(node)).to.equal(101);
+      for (const node of group.all) expect(await sizeAt(node)).to.equal(BOTH_PARTS + 1);
     }));
 });

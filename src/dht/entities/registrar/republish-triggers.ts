@@ -26,7 +26,7 @@ interface RepublishTriggersDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   readonly elapsed: ElapsedClock;
-  readonly ownShares?: Pick<ShareSender, 'isSmallGroup' | 'sendsOwnShareTo'> | undefined;
+  readonly ownShares?: Pick<ShareSender, 'holdsEveryId' | 'sendsOwnShareTo'> | undefined;
   readonly routing: Pick<Routing, 'size'>;
   readonly registrations: Pick<LocalRegistrations, 'size'>;
   readonly announcer: Pick<Announcer, 'announce' | 'republish' | 'republishThrottled' | 'republishAll'>;
@@ -68,7 +68,7 @@ export class RepublishTriggers {
   /** A node that asks for no share, for example after a partition, counts as churn in a small group too. */
   onNodeAdded(node: EncodedContact): void {
     const { ownShares, alarms, registrations } = this.#deps;
-    if (!ownShares?.isSmallGroup || registrations.size === 0) return this.onTableChanged('added');
+    if (!ownShares?.holdsEveryId || registrations.size === 0) return this.onTableChanged('added');
     alarms.after(SHARE_REQUEST_WAIT_MS, () => {
       if (!ownShares.sendsOwnShareTo(node)) this.onTableChanged('added');
     });
@@ -82,7 +82,7 @@ export class RepublishTriggers {
     // The periodic republish has already made up for older changes.
     if (runtime.now() - this.#churn.since > limits.republishMs) this.#churn = this.#newChurnCounts();
     // A group that has only just shrunk to a small one may have lost all holders of an id, so it keeps counting.
-    if (change === 'removed' && ownShares?.isSmallGroup && this.#churn.removed === 0) return;
+    if (change === 'removed' && ownShares?.holdsEveryId && this.#churn.removed === 0) return;
     this.#churn[change]++;
     if (this.#churn[change] < CHURN_FRACTION * routing.size) return;
     this.#churn = this.#newChurnCounts();

@@ -110,7 +110,7 @@ export class PortChecks {
       for (const address of peer.addresses) {
         const isExpiring =
           routing.hasAnsweredAt(address, peer) && !routing.hasAnsweredAt(address, peer, RENEWAL_MS);
-        if (isExpiring && pings++ < limits.claimsAtOnce)
+        if (isExpiring && pings++ < limits.addressChecksAtOnce)
           peers.pingAt(address, peer).then(
             () => routing.renewAddress(address, peer),
             () => {},

@@ -52,7 +52,7 @@ export class NodeChecks {
     });
     this.#addressChecks = new Verifier({
       ...clock,
-      maxConcurrentChecks: limits.claimsAtOnce,
+      maxConcurrentChecks: limits.addressChecksAtOnce,
       check: (contact) => this.#checkAddress(contact),
     });
   }

@@ -24,6 +24,7 @@ import type { TransportInfo } from '../../../../base/contracts/transport.js';
 import { type DisgoverError, isContactRefused } from '../../../../base/errors.js';
 import { provesExit } from '../../../../base/evidence.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
+import { invariant } from '../../../../base/invariant.js';
 import { limits } from '../../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../../base/runtime/alarms.js';
 import { LatestMap } from '../../../../base/runtime/latest-map.js';
@@ -235,6 +236,12 @@ export class Outboxes {
         // A frame is begun before the previous one is sent.
         const frame = packed.filter((contact) => this.#latestOf(change, contact) === contact);
         if (frame.length === 0) continue;
+        invariant('an outbox withdraws no registered id, and announces no other', () => {
+          const isRegistered = ({ id }: EncodedContact) => this.#deps.registrationOf(id) !== undefined;
+          return (
+            this.#isClosed || frame.every((contact) => isRegistered(contact) === (change === 'announced'))
+          );
+        });
         const receipt = await this.#deps.send(outbox.receiver, change, frame).then((response) => {
           const receipt = receiptOf(response, change);
           if (receipt === 'stored') onStored?.(withoutDeclined(frame, response));

@@ -60,7 +60,7 @@ export class SharedAnnounces {
     // The holders differ from those in our routing table. Only where every node is a holder do we know the new ones without a lookup.
     const { lookupRunner } = this.#deps;
     const allHolders = [...holders, ...newHolders];
-    if (!lookupRunner.isEveryNodeHolder || allHolders.length >= lookupRunner.replicas) return false;
+    if (!lookupRunner.isFarBelowReplicas || allHolders.length >= lookupRunner.replicas) return false;
     const receivers = newHolders.filter((node) => lookupRunner.isEligible(node));
     const second = receivers.length > 0 ? await this.#enqueue(contact, receivers, allHolders, signal) : [];
     return otherHoldersIn(second, allHolders).length === 0 && areEnough([...first, ...second]);

@@ -8,6 +8,7 @@ import type { Reporter } from '../../../../base/conditions.js';
 import { DisgoverError } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../base/id/contact-id.js';
 import type { Key } from '../../../../base/id/key.js';
+import { invariant } from '../../../../base/invariant.js';
 import { limits } from '../../../../base/limits.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
 import type { BookChanges, BookState, Token } from '../../../../base/wire/messages.js';
@@ -133,6 +134,10 @@ export class Ledger {
       refused.push(i);
       freeAt = Math.min(freeAt, this.#byName.get(name)?.expiresAt ?? freeAt);
     }
+    invariant(
+      'a keeper counts each pledged name for its peer',
+      () => book.names.size <= usage.names && usage.names <= this.#byName.size,
+    );
     book.countsSince = countsSinceAfter(
       book.countsSince,
       this.#forgotAt,
@@ -185,6 +190,10 @@ export class Ledger {
       if (!this.#hasRoomForName(book.usage)) return false;
       book.usage.names++;
     }
+    invariant(
+      'a name passes to another host only after its pledge has expired',
+      () => other === undefined || other.host === book.host || other.expiresAt <= now,
+    );
     other?.names.delete(name);
     book.names.add(name);
     this.#byName.set(name, book);

@@ -2,6 +2,7 @@
 //
 // Invariant: `matureAt` never moves back, and lies at least the longest known lease after the start.
 
+import { invariant } from '../../../../base/invariant.js';
 import { limits } from '../../../../base/limits.js';
 
 /** How often a keeper looks for the causes of a conflict, while it is young or has just seen one. */
@@ -23,6 +24,10 @@ export class Youth {
 
   /** Negative while the keeper is young. */
   get matureMs(): number {
+    invariant(
+      'a keeper is young for the longest known lease',
+      () => this.longestLeaseMs === 0 || this.#matureAt >= this.#startedAt + this.longestLeaseMs,
+    );
     return Math.floor(this.#now() - this.#matureAt);
   }
 

@@ -22,7 +22,7 @@ import type { Stamps } from './stamps.js';
 /** The time in which a new row normally reaches all members. */
 const GOSSIP_MS = 1_000;
 
-export interface ReconcilerDeps {
+export interface RecordPublisherDeps {
   readonly node: Disgover;
   readonly rows: AgentRows;
   readonly records: Records;
@@ -32,8 +32,8 @@ export interface ReconcilerDeps {
   readonly store: Pick<Store, 'onRecovered'>;
 }
 
-export class Reconciler {
-  readonly #deps: ReconcilerDeps;
+export class RecordPublisher {
+  readonly #deps: RecordPublisherDeps;
   // Puts that the holders have not acknowledged yet. Their replicas predate the put. Bounded by the records.
   readonly #announcing = new Set<EncodedContact>();
   // Merged entities whose withdrawal is being sent. Bounded by the node's pending withdrawals.
@@ -47,7 +47,7 @@ export class Reconciler {
   #isPublishing = false;
   #isReviewDue = false;
 
-  constructor(deps: ReconcilerDeps) {
+  constructor(deps: RecordPublisherDeps) {
     this.#deps = deps;
     const revise = this.#revise.bind(this);
     this.#staleVersions = new StaleVersions({ ...deps, revise }, this.#stopped.signal);
