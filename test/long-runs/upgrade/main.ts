@@ -14,6 +14,7 @@ import { rollControlled } from './agents/controlled.js';
 import { openFolders, roll } from './agents/parts.js';
 import { ignoreTheStep } from './claims.js';
 import { inOneGroup, keptApart } from './nodes.js';
+import { upgradeInOrder } from './ordered.js';
 import { rollWithSet } from './rolling-set.js';
 
 const PARTS = [
@@ -22,6 +23,8 @@ const PARTS = [
   'rolling',
   'pool',
   'control',
+  'together',
+  'one-by-one',
   'claims',
   'finds',
   'sets',
@@ -76,6 +79,13 @@ function partsOf(
     rolling: () => roll(packages, scratch),
     pool: async () => gate('pool / a set through a rolling upgrade', await rollWithSet(packages, scratch)),
     control: () => rollControlled(packages, mkdtempSync(join(scratch, 'control-'))),
+    together: async () =>
+      gate(
+        'together / a secret and actors, by a common restart',
+        await upgradeInOrder(packages, scratch, 'together'),
+      ),
+    'one-by-one': async () =>
+      gate('one-by-one / the same node by node', await upgradeInOrder(packages, scratch, 'one by one')),
     claims: async () =>
       gate('claims / deploys that ignore the upgrade step', await ignoreTheStep(old, seeds)),
     finds: () => histories('finds'),

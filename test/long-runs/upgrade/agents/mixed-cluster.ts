@@ -124,8 +124,8 @@ export class MixedCluster {
   }
 }
 
-export async function holdsSoon(holds: () => Promise<boolean>): Promise<boolean> {
-  for (const deadline = performance.now() + PATIENCE_MS; performance.now() < deadline; await sleep(50))
+export async function holdsSoon(holds: () => Promise<boolean>, patienceMs = PATIENCE_MS): Promise<boolean> {
+  for (const deadline = performance.now() + patienceMs; performance.now() < deadline; await sleep(50))
     if (await holds()) return true;
   return false;
 }
