@@ -59,7 +59,7 @@ describe('the documents', () => {
     expect(await check(source.replace(/^.* === .*$/m, ''))).to.deep.equal(['false']);
   });
 
-  it('show a simulation in which the contact of a crashed host expires @slow', async () => {
+  it('show a simulation in which a crashed host is no longer found @slow', async () => {
     expect(await linesOf(inline(sample('readme-simulation')))).to.deep.equal(['up', 'undefined']);
   });
 

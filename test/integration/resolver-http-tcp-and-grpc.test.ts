@@ -28,7 +28,6 @@ import { pair, pem } from '../support/certificates.js';
 import { expectCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
 import { collectGarbage } from '../support/garbage.js';
-import { sample } from '../support/manual.js';
 import { linesOf } from '../support/programs.js';
 import { SteadyRuntime } from '../support/steady-runtime.js';
 import { until } from '../support/until.js';
@@ -860,10 +859,5 @@ describe('the resolver', () => {
         console.log(await (await names.fetch('http://web/')).text());`;
       expect(await linesOf(['--input-type=module', '--eval', program])).to.deep.equal(['a web/']);
     });
-  });
-
-  it('works as in the sample program of its manual', async () => {
-    const program = sample('fetch-by-name');
-    expect(await linesOf(['--input-type=module', '--eval', program])).to.deep.equal(['billing /invoices']);
   });
 });
