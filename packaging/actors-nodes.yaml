@@ -69,7 +69,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: agent
-          image: disgover:0.9.0
+          image: disgover:0.10.0
           args:
             # A new pod has a new IP address, but keeps its name, which is resolved at each connection.
             - --listen=tcp://[$(POD_IP)]:6742

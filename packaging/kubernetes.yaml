@@ -60,7 +60,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: disgover }
       containers:
         - name: agent
-          image: disgover:0.9.0
+          image: disgover:0.10.0
           # The pod's name is its host name, which resolves to the pod's address.
           args:
             - --listen=tcp://$(POD_NAME):6742
