@@ -6,7 +6,7 @@
 //   makes nobody a new holder, and a newcomer gets our contacts with its share;
 // - the machine was suspended, or the process was stopped.
 //
-// Single contacts are republished at once when another host announces their id, or when their relays change.
+// Single contacts are republished when their relays change, and when another host announces their id, at most every 10 seconds.
 
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { ContactId } from '../../../base/id/contact-id.js';

@@ -4,9 +4,9 @@
 // these decide. Each address of the list is a *seat*. L is the longest lease, the keepers' option `maxLeaseMs`.
 //
 // Rules:
-// 1. A process owns a name only while keepers pledge it: a majority of the list of each keeper that it counts. A keeper
-//    pledges a name to one process at a time, until a lease after that process's last request (`keeper/ledger.ts`). A host's
-//    names form a book, which one request renews.
+// 1. A process owns a name only while a majority of the keepers pledge it. If their lists differ, it needs a majority of the
+//    list of each keeper that it counts. A keeper pledges a name to one process at a time, for at least a lease after that
+//    process's last request (`keeper/ledger.ts`). A host's names form a book, which one request renews.
 // 2. A keeper counts only from when it last forgot something, by starting or by discarding an expired book. A lease runs
 //    from an instant after the last forgetting of its keepers, and before the requests to them were sent (`pledges/book.ts`).
 // 3. No lease is longer than L. For a lease that is not running, a keeper counts only once it has listened for L.

@@ -1,8 +1,8 @@
 // When a host sends a contact, what acknowledges it, and when it is sent again.
 //
 // A contact or its withdrawal is first sent by whatever chooses its holders: a lookup (`announce.ts`), a sweep of many ids
-// (`sweep/sweep.ts`), or the routing table (`shared-announces.ts`). They need the responses, which name further holders.
-// Each passes what has come of a request to `receiptOf`, and the receipt to `Outboxes.record`.
+// (`sweep/sweep.ts`), or, for a claimed contact, the routing table (`shared-announces.ts`). They need the responses, which name
+// further holders. Each passes what has come of a request to `receiptOf`, and the receipt to `Outboxes.record`.
 //
 //   receipt    the receiver                                     counts as reached   stays in its outbox
 //   stored     has taken the request                            yes                 no
@@ -13,9 +13,13 @@
 //   gone       has exited, or is one that we may not dial       no                  no
 //
 // There are two ways to try again:
-// - The same receiver: its outbox is sent every 5 seconds. A closing node sends it a last few times (`drain`).
-// - Other receivers: while too few holders are reached, the id is queued again, and its holders are chosen anew
-//   (`republish-schedule.ts`). A call that still waits for its first receipt does not wait for that timer (`calls/write-call.ts`).
+// - The same receiver: its outbox is sent every 5 seconds, and given up after 3 minutes. A closing node sends it a last few
+//   times (`drain`).
+// - Other receivers: while fewer than three quarters of the holders are reached, the id is queued again after 9 seconds or
+//   more, and its holders are chosen anew (`republish-schedule.ts`). A call that no holder has stored yet does not wait for
+//   that timer (`calls/write-call.ts`).
+//
+// Apart from these retries, each contact is sent again every 20 minutes, and after an outage (`republish-triggers.ts`).
 //
 // Invariant: an id leaves an outbox only after a receipt for its latest state, or when the receiver is given up. That state
 // is read when the outbox is sent, so a version that has been replaced is never sent again.
