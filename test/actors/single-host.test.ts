@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { expectCode } from '../support/expect-code.js';
 import { SimulatedGroup } from '../support/simulated-group.js';
 import { hostAt, ownerAt } from './with-hosts.js';
 
@@ -29,5 +30,15 @@ describe('a host whose seeds are a node that is its own keeper, and one that is 
       await group.start('two', ['one']);
       await group.start('three', ['one', 'two']);
       expect(await ownerAt(hostAt(group, 'three', []))).to.equal('three');
+    }));
+
+  it('is told to name keepers once that node has crashed', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.start('one', [], { expect: 1 });
+      const host = await group.start('two', ['one']);
+      await host.claim({ name: 'a' });
+      group.kill('one');
+      const { message } = await expectCode(host.claim({ name: 'b' }), 'ERR_CLAIM_UNDECIDED');
+      expect(message).to.include('give three nodes the option keepers');
     }));
 });

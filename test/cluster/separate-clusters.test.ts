@@ -204,12 +204,12 @@ describe('a node whose only seed is a contact', () => {
 describe('a member whose seeds do not answer at its start', () => {
   it(
     'finds its cluster through the members of its last run',
-    scene(async ({ mover, seed, sleep }) => {
+    scene(async ({ live: [seed], mover, sleep }) => {
       await mover.stop('close');
-      seed(mover, 'memory://127.1.0.99:7000');
+      await seed.stop('close');
       await mover.start();
       await sleep(1_000);
-      expect(living(mover)).to.equal(3);
+      expect(living(mover)).to.equal(2);
     }),
   );
 

@@ -72,6 +72,7 @@ describe('the manifests of a group that scales', () => {
   it('leave the update of the keepers to evictions, of which none stops a second one', async () => {
     expect(nodes.spec?.updateStrategy?.type).to.equal('OnDelete');
     // This plays the controllers and the kubelet: the last keeper is down.
+    await shell('kubectl create serviceaccount default');
     const status = (ready: string) =>
       `{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"${ready}"}]}}`;
     for (const [i, ready] of ['True', 'True', 'False'].entries())

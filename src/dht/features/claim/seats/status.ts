@@ -3,7 +3,7 @@
 import { DisgoverError } from '../../../../base/errors.js';
 import { type KeeperStatus, noKeepersError } from '../../../../base/keepers.js';
 import { NEVER } from '../rules.js';
-import { isSameList, textOfSeat } from './seat-names.js';
+import { isSameList, isSeatOfSelf, textOfSeat } from './seat-names.js';
 import type { Finding, Seat, Seats } from './seats.js';
 
 const WHY_MISSING: Readonly<Record<Exclude<Finding, 'keeper' | 'refusing'>, string>> = {
@@ -28,6 +28,8 @@ export function statusOf(seat: Seat, now: number, askedAt = NEVER): KeeperStatus
 
 /** Why the keepers cannot grant a claim, if that is due to their number or age. */
 export function whyTooFew({ current }: Seats, now: number): string {
+  if (current.some(({ name, isOwn }) => isSeatOfSelf(name) && !isOwn))
+    return 'the only keeper, a seed that keeps its own names, does not respond: to outlast a crash, give three nodes the option keepers';
   const others = current.map((seat) => statusOf(seat, now)).filter(({ state }) => state !== 'ready');
   const causes = others.map(({ address, why }) => `${address} ${why}`);
   const haveOneList = current.every(({ post }) => isSameList(post.list, (current[0] as Seat).post.list));
