@@ -78,6 +78,7 @@ class Host {
   }
 
   async names(): Promise<string> {
+    if ((await this.client.health()).status === 'waiting') return 'not ready';
     return (await namesAt(this.agent as Agent)).sort().join();
   }
 }

@@ -118,6 +118,8 @@ describe('a contact whose holders change', () => {
       // After a shorter cut, the link would deliver the withdrawal late.
       await nodes.runtime.sleep(4_000);
       heal();
+      // Otherwise the host would send the withdrawal again.
+      nodes.cutOff(first, { from: ['host'] });
       expect(holdersOf(nodes)).to.deep.equal([first]);
       for (const name of others) await stop(nodes, name);
       await nodes.start(nameNear(nodes), ['node-0']);
