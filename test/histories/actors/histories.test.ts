@@ -1,4 +1,4 @@
 import { itAgreesWithItsModel } from '../suite.js';
 import { actors } from './family.js';
 
-describe('actors and waiting claims through deploys and faults @slow', () => itAgreesWithItsModel(actors, 5));
+describe('actors and waiting claims through deploys and faults', () => itAgreesWithItsModel(actors, 5));

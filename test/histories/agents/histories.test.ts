@@ -6,10 +6,10 @@ import { arbiters } from './history.js';
 
 describe('agents and programs under faults', () => itAgreesWithItsModel(agents, 4 * arbiters.length));
 
-describe('agents with a control plane @slow', () => {
+describe('agents with a control plane', () => {
   itAgreesWithItsModel(control, 12);
 
-  it('agree with the model without steps, and the trace has the control state of each', async () => {
+  it('agree with the model without steps, and the trace has the control state of each @slow', async () => {
     const lines: string[] = [];
     const { failures } = await run(control, control.historyOf(1, 0), { print: (line) => lines.push(line) });
     expect([...failures.values()]).to.deep.equal([]);

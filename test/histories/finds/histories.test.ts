@@ -1,4 +1,6 @@
 import { itAgreesWithItsModel } from '../suite.js';
-import { finds } from './family.js';
+import { finds, sets } from './family.js';
 
 describe('plain nodes under faults', () => itAgreesWithItsModel(finds, 20));
+
+describe('sets under faults', () => itAgreesWithItsModel(sets, 5));
