@@ -7,17 +7,22 @@
 // An agent that remembers no member and has reached none of its seeds waits without a time limit, because they may be
 // mistyped. Other new agents may connect to it. It then leaves the decision to them, since only they know of further seeds.
 //
+// An agent that remembers members goes on without them after a while, because they may all be down. But if they are silent, it may
+// have restarted in a partition. They then count as lost, as they would have without the restart (`cluster/list/losses.ts`).
+//
 // Invariant: a list that was complete once stays so. Otherwise each agent that starts would make all others unready.
 //
 // Not covered: new agents with a wrong secret that outnumber the seeds which refuse them look like a new cluster.
 
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
+import type { ContactId } from '../base/id/contact-id.js';
 import { localViewOf } from '../base/local-view.js';
 import { mark } from '../base/mark.js';
 import { picked } from '../base/runtime/random.js';
 import type { SeedCensus } from '../base/seed-census.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
+import { LOST_MS } from '../cluster/list/losses.js';
 import { awaitsList, hasStates } from '../cluster/list/runs.js';
 import { memberOf } from '../cluster/member.js';
 import type { Member } from '../cluster/members/member-list.js';
@@ -39,12 +44,14 @@ export interface FirstListDeps {
   readonly refusals: Refusals;
   /** The operator has said that the agent may be alone. */
   readonly expectsNone: boolean;
-  /** Whether the agent remembers members from before its restart. */
-  readonly hasFormerMembers: boolean;
+  /** The members that the agent remembers from before its restart. */
+  readonly formerMembers: readonly ContactId[];
 }
 
 export class FirstList {
   readonly #deps: FirstListDeps;
+  readonly #startedAt: number;
+  readonly #hasFormerMembers: boolean;
   /** A joined node that has met no member may be the first one. */
   readonly #hasOnlyPlainPeers: boolean;
   /** Whether its options let the agent start without the seeds that fail. */
@@ -61,11 +68,13 @@ export class FirstList {
   #timer: Timer | undefined;
 
   constructor(deps: FirstListDeps) {
-    const { cluster, runtime, expectsNone, hasFormerMembers } = deps;
+    const { cluster, runtime, expectsNone, formerMembers } = deps;
     this.#deps = deps;
+    this.#startedAt = runtime.now();
+    this.#hasFormerMembers = formerMembers.length > 0;
     this.#ignoresFailedSeeds = expectsNone;
     this.#hasOnlyPlainPeers =
-      cluster.node.state === 'joined' && cluster.members().length === 1 && !hasFormerMembers;
+      cluster.node.state === 'joined' && cluster.members().length === 1 && !this.#hasFormerMembers;
     this.#census = this.#seeds.census();
     this.#waitsUntil = runtime.now() + WAIT_MS;
     this.#review();
@@ -96,6 +105,14 @@ export class FirstList {
     return undefined;
   }
 
+  /** The former members whose registrations this agent does not know, if it may be cut off from them. */
+  get lostMembers(): readonly ContactId[] {
+    const { runtime, rows, formerMembers } = this.#deps;
+    if (rows.hasComparedWithReady() || runtime.now() > this.#startedAt + LOST_MS) return [];
+    const absent = formerMembers.filter((id) => rows.members.get(id)?.state === 'dead');
+    return absent.length >= rows.members.living && this.#seeds.census().silent > 0 ? absent : [];
+  }
+
   stop(): void {
     this.#timer?.cancel();
   }
@@ -110,8 +127,9 @@ export class FirstList {
   }
 
   get #knowsNobody(): boolean {
-    const { rows, hasFormerMembers } = this.#deps;
-    if (this.#mayBeFirst || hasFormerMembers || this.#hasReachedSeed || this.#hasEmptySources) return false;
+    const { rows } = this.#deps;
+    if (this.#mayBeFirst || this.#hasFormerMembers || this.#hasReachedSeed || this.#hasEmptySources)
+      return false;
     return !rows.hasComparedWithReady();
   }
 
@@ -120,9 +138,9 @@ export class FirstList {
    * expects several nodes.
    */
   #readSources(): void {
-    const { cluster, hasFormerMembers } = this.#deps;
+    const { cluster } = this.#deps;
     this.#hasReachedSeed ||= this.#census.hasReachedSeed;
-    if (this.#ignoresFailedSeeds || hasFormerMembers || this.#hasReachedSeed) return;
+    if (this.#ignoresFailedSeeds || this.#hasFormerMembers || this.#hasReachedSeed) return;
     const { sources, seeds } = cluster.node.bootstrap.explain();
     const isAlone = cluster.node.state === 'alone';
     const haveAnswered = sources.every(

@@ -47,7 +47,7 @@ export function withList<Result>(
 /** The warning of an agent that lists instances of lost members. */
 export function whyLost({ length }: readonly unknown[]): string | undefined {
   if (length === 0) return undefined;
-  return `${length} members fell silent together, so this agent may be cut off: it lists their last instances for services that have no others`;
+  return `${length} members fell silent together, so this agent may be cut off: it lists the last instances that it knows of them for services that have no others`;
 }
 
 /**

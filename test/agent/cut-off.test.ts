@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Machine } from '../support/agent-machines.js';
 import { dnsOf } from '../support/responders.js';
-import { outcome, put, remove, type Story, story } from '../support/simulated-agents.js';
+import { outcome, put, remove, restart, type Story, story } from '../support/simulated-agents.js';
 
 const instance = (service: string, host: string, more = {}) => ({
   service,
@@ -63,6 +63,37 @@ describe('an agent that is cut off', () => {
       expect(await hostsAt(c, 'web')).to.eql([]);
       await remove(c, 'web-3');
       expect(await hostsAt(c, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+    }),
+  );
+
+  it(
+    'still says so after a restart, and lets no conditional write take a name of the others',
+    cutOff(async ({ a, c, sleep }, heal) => {
+      const create = (name: string) =>
+        c.ask('PUT', `/v1/names/${name}`, { data: 'new' }, { 'if-none-match': '*' });
+      await restart(c);
+      await sleep(120_000);
+      expect(await warningsOf(c)).to.eql(['lost']);
+      expect(outcome(await c.ask('GET', '/v1/health/service/web?consistent'))).to.equal('503 ERR_NOT_READY');
+      expect(outcome(await create('web-1'))).to.equal('503 ERR_NOT_READY');
+      heal();
+      await sleep(70_000);
+      expect(await warningsOf(c)).to.eql([]);
+      expect(outcome(await create('free'))).to.equal(201);
+      expect(await hostsAt(a, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+    }),
+  );
+
+  it(
+    'takes conditional writes after a restart once it has been told to forget the others',
+    cutOff(async ({ c, sleep }) => {
+      await restart(c);
+      await sleep(60_000);
+      await c.ask('POST', '/v1/members/forget');
+      expect(await warningsOf(c)).to.eql([]);
+      expect(outcome(await c.ask('PUT', '/v1/names/free', { data: 1 }, { 'if-none-match': '*' }))).to.equal(
+        201,
+      );
     }),
   );
 

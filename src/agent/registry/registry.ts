@@ -70,6 +70,8 @@ export interface RegistryDeps {
   readonly whyNotAdmitted: () => string | undefined;
   /** Whether the control plane has decided against this agent. A guest may still be approved. */
   readonly isDenied: () => boolean;
+  /** After a restart in a partition, any id that this agent does not host may be at a member that it cannot reach. */
+  readonly lacksRowsOfLostMembers: () => boolean;
 }
 
 export class Registry implements RowListener {
@@ -280,6 +282,11 @@ export class Registry implements RowListener {
             throw new DisgoverError(
               'NOT_READY',
               `${this.#rivals.hostOf(lost)} hosts it, and cannot be reached, so the condition cannot be tested`,
+            );
+          if (current === undefined && this.#deps.lacksRowsOfLostMembers())
+            throw new DisgoverError(
+              'NOT_READY',
+              'this agent has not reached its former members since its start, so the condition cannot be tested: if they are gone, run `disgover members forget`',
             );
           checkTurn();
           expect(current, wholeSet);

@@ -20,7 +20,7 @@ import { isLiving } from '../members/state.js';
 
 /** Deaths within this time count together. */
 const TOGETHER_MS = 60_000;
-const LOST_MS = 3_600_000;
+export const LOST_MS = 3_600_000;
 
 export interface LossesDeps {
   readonly host: () => Pick<NodeExtensionHost, 'runtime'>;
