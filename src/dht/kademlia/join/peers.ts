@@ -130,6 +130,18 @@ export class Peers {
   }
 
   /**
+   * Removes a guest from the routing table. It may have entered before this node knew who is admitted. It responds to
+   * PINGs, so no check would remove it, and finds would count it as a holder that does not respond.
+   */
+  onGuest(session: Session): void {
+    const { routing } = this.#deps;
+    const peer = session.peer as EncodedContact;
+    if (routing.storedContactOf(peer) === undefined) return;
+    mark('a node of the routing table turns out to be a guest');
+    routing.onGoodbye(peer);
+  }
+
+  /**
    * If the peer has shut down or its link broke, updates the routing table and resends replicas to any other
    * process with the peer's id.
    */
