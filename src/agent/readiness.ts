@@ -44,10 +44,10 @@ export function withList<Result>(
   return result instanceof Promise ? result.finally(() => checkHasList(deps)) : result;
 }
 
-/** The warning of an agent that lists instances of lost members. */
+/** The warning of an agent that has lost members. */
 export function whyLost({ length }: readonly unknown[]): string | undefined {
   if (length === 0) return undefined;
-  return `${length} members fell silent together, so this agent may be cut off: it lists the last instances that it knows of them for services that have no others`;
+  return `many members have fallen silent, so this agent may be cut off: its list may lack registrations of ${length} of them, or show outdated ones`;
 }
 
 /**

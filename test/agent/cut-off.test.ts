@@ -153,3 +153,37 @@ describe('the survivor of three agents', () => {
       }),
     );
 });
+
+describe('the instance of the only silent agent of three', () => {
+  const silentC = (tell: (story: Story) => Promise<void>) =>
+    story(async (given) => {
+      const { world, a, b, c, sleep } = given;
+      await put(c, 'cache-1', instance('cache', '10.0.0.3'));
+      await sleep(2_000);
+      world.partition([a, b], [c]);
+      await tell(given);
+    });
+
+  for (const how of ['kill', 'close'] as const)
+    it(
+      `does not return when another agent stops by a ${how}`,
+      silentC(async ({ a, b, sleep }) => {
+        await sleep(30_000);
+        await a.stop(how);
+        await sleep(10_000);
+        expect([await hostsAt(b, 'cache'), await warningsOf(b)]).to.eql([[], []]);
+      }),
+    );
+
+  it(
+    'is kept while the second agent is down, and dropped after that has returned',
+    silentC(async ({ a, b, sleep }) => {
+      await a.stop('close');
+      await sleep(30_000);
+      expect([await hostsAt(b, 'cache'), await warningsOf(b)]).to.eql([['10.0.0.3'], ['lost']]);
+      await a.start();
+      await sleep(35_000);
+      expect([await hostsAt(b, 'cache'), await warningsOf(b)]).to.eql([[], []]);
+    }),
+  );
+});

@@ -2,7 +2,8 @@
 //
 // An agent that is cut off sees the same as one whose peers have all lost power: most members fall silent. It cannot tell
 // whether their services still run. If it dropped them, load balancers would drop every server. So a member is *lost*, rather
-// than just dead, if it dies by silence while at least half of the members are silent.
+// than just dead, if it dies by silence while at least half of the members are silent. Only a silence can tip that balance: a member
+// that stops says nothing about the network. Once the agent reaches most members again, those that stay silent are just dead.
 //
 // Invariant: readers see a lost instance only while no reachable member has any registration of its service. So dead servers
 // are never listed beside live ones. The directory still hides these rows, so no write and no find depends on them.
@@ -21,6 +22,8 @@ import { isLiving } from '../members/state.js';
 /** Deaths within this time count together. */
 const TOGETHER_MS = 60_000;
 export const LOST_MS = 3_600_000;
+/** Members return one by one after a partition. The others have this long to follow the majority. */
+const RETURN_MS = 30_000;
 
 export interface LossesDeps {
   readonly host: () => Pick<NodeExtensionHost, 'runtime'>;
@@ -61,6 +64,8 @@ export class Losses {
   readonly #byService = new Map<string, Set<Instance>>();
   /** The services to review. */
   readonly #touched = new Set<string>();
+  /** Runs while some members are lost, although most are alive. */
+  #returnTimer: Timer | undefined;
 
   constructor(deps: LossesDeps) {
     this.#deps = deps;
@@ -79,16 +84,22 @@ export class Losses {
   onMember(member: Member | undefined, before: Member | undefined): void {
     const { id } = ((member ?? before) as Member).contact;
     const { runtime } = this.#deps.host();
-    if (member?.state === 'dead' && before?.state === 'suspect' && !this.#deps.members().isRefusing(id)) {
+    const hasFailed =
+      member?.state === 'dead'
+        ? before?.state === 'suspect'
+        : member?.state === 'suspect' && before?.state === 'alive';
+    const isSilence = hasFailed && !this.#deps.members().isRefusing(id);
+    if (isSilence && member?.state === 'dead') {
       this.#silent.get(id)?.timer.cancel();
       this.#silent.set(id, { diedAt: runtime.now(), isLost: false, timer: this.#endIn(TOGETHER_MS, id) });
     }
     const undecided = [...this.#silent].filter(([, { isLost }]) => !isLost);
-    if (undecided.length > 0 && this.#areMostSilent())
+    if (isSilence && undecided.length > 0 && this.#areMostSilent())
       for (const [other, silent] of undecided) {
         silent.timer.cancel();
         Object.assign(silent, { isLost: true, timer: this.#endIn(LOST_MS, other) });
       }
+    this.#awaitReturns();
     for (const service of this.#byService.keys()) this.#touched.add(service);
   }
 
@@ -141,6 +152,7 @@ export class Losses {
   }
 
   stop(): void {
+    this.#returnTimer?.cancel();
     for (const { timer } of this.#silent.values()) timer.cancel();
   }
 
@@ -154,6 +166,28 @@ export class Losses {
       else if (state === 'suspect') lead += Number(!members.isRefusing(contact.id));
       else lead += Number((this.#silent.get(contact.id)?.diedAt ?? since) > since);
     return lead >= 0 || members.isCutOff;
+  }
+
+  #awaitReturns(): void {
+    if (!this.#areLostOutnumbered()) {
+      this.#returnTimer?.cancel();
+      this.#returnTimer = undefined;
+      return;
+    }
+    this.#returnTimer ??= this.#deps.host().runtime.setTimer(RETURN_MS, () => {
+      this.#returnTimer = undefined;
+      if (this.#deps.members().isCutOff) this.#awaitReturns();
+      else for (const id of this.members) this.#forget(id);
+    });
+  }
+
+  #areLostOutnumbered(): boolean {
+    if (this.members.length === 0) return false;
+    let lead = 0;
+    for (const { state, contact } of this.#deps.members().list)
+      if (state === 'alive') lead++;
+      else if (state === 'suspect' || this.isLost(contact.id)) lead--;
+    return lead > 0;
   }
 
   /** A member that returns stays lost until its rows are current, so that its instances are listed without a gap. */

@@ -38,7 +38,16 @@ const weights = {
   settle: 2,
 };
 /** The further steps of a history without a control plane, and with one. */
-const plainWeights = { race: 2, isolation: 1, loss: 2, reboot: 2, failedDeploy: 3, spare: 4, promotion: 4 };
+const plainWeights = {
+  race: 2,
+  isolation: 1,
+  loneSilence: 1,
+  loss: 2,
+  reboot: 2,
+  failedDeploy: 3,
+  spare: 4,
+  promotion: 4,
+};
 const controlWeights = {
   approve: 7,
   deny: 4,

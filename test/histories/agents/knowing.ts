@@ -1,10 +1,10 @@
-// Steps that ask what an agent can know: simultaneous conditional writes, and reads at an agent that is cut off. Each begins
+// Steps that ask what an agent can know: simultaneous conditional writes, and reads while members are silent. Each begins
 // after a calm time, so that only one outcome is right. They use names of their own, and remove them again.
 
 import assert from 'node:assert/strict';
 import type { Machine } from '../../support/agent-machines.js';
 import { dnsOf } from '../../support/responders.js';
-import { changes, isolate } from './changes.js';
+import { changes, isolate, start, stop } from './changes.js';
 import { calmDown } from './losses.js';
 import type { AgentScene } from './scene.js';
 import type { Action } from './writes.js';
@@ -80,4 +80,27 @@ export const isolation: Action = async (scene, choose, value) => {
     await scene.sleep(500);
   }
   await host.ask('DELETE', `/v1/names/${service}-1`);
+};
+
+/** One agent falls silent alone, and most others restart at about that time. Its instance must not stay listed. */
+export const loneSilence: Action = async (scene, choose, value) => {
+  await calmDown(scene);
+  const [host, reader] = serving(scene);
+  if (host === undefined || reader === undefined) return;
+  const name = `lone-${value}`;
+  const isListed = async () => (await reader.ask('GET', `/v1/services/${name}`)).json.instances?.length > 0;
+  await host.ask('PUT', `/v1/names/${name}`, { service: name, data: { address: '10.0.0.1:1' } });
+  await scene.sleep(2_000);
+  isolate(scene, host);
+  await scene.sleep(choose([0, 30_000]));
+  const wasListed = await isListed();
+  const others = scene.running.filter((one) => one !== host && one !== reader);
+  for (const machine of others) await stop(scene, machine, () => 'close' as never);
+  await scene.sleep(15_000);
+  assert(wasListed || !(await isListed()), 'the instance of a dead member returns when others stop');
+  for (const machine of others) await start(scene, machine);
+  await scene.sleep(CUT_MS);
+  assert(!(await isListed()), 'an agent that reaches most members lists the instance of a dead one');
+  await calmDown(scene);
+  await host.ask('DELETE', `/v1/names/${name}`);
 };
