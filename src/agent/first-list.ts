@@ -92,10 +92,10 @@ export class FirstList {
     if (this.#knowsNobody) {
       mark('an agent that has reached no seed leaves the start to a new member', () => rows.members.size > 1);
       this.#waitsUntil = now + WAIT_MS;
-      const lack = rows.members.size > 1 ? 'a member that is ready' : 'another member';
+      const lack = rows.members.size > 1 ? 'none that is ready' : 'none';
       const cause = this.#emptyFile
         ? `the ${this.#emptyFile} names no node`
-        : `this agent has never reached ${lack}`;
+        : `this agent remembers no member, and has reached ${lack}`;
       return `${cause}: check its seeds, or let it begin alone with --expect 1`;
     }
     const leftMs = this.#waitsUntil - now;
