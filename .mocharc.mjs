@@ -6,7 +6,6 @@ export default {
     'conditions=disgover-source',
     'unhandled-rejections=strict',
     'disable-warning=DisgoverWarning',
-    'disable-warning=DEP0205', // Node 26 prefers `registerHooks`, which Node 20 lacks.
     // Simulations make much short-lived garbage. A larger young generation saves a tenth of their time.
     'max-semi-space-size=64',
   ],

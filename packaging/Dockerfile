@@ -1,11 +1,11 @@
 # An agent in a container: docker build --file packaging/Dockerfile --tag disgover .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /source
 COPY . .
 RUN mkdir /package && npm ci && npm pack --pack-destination /package
 RUN npm install --global --prefix /installed /package/*.tgz
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /installed /usr/local
 RUN install --directory --owner 1000 --group 1000 --mode 0700 /var/lib/disgover
 # The user `node`. Kubernetes needs a number to see that it is not root.

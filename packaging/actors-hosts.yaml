@@ -75,14 +75,14 @@ spec:
             - name: HOST_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             # For kubectl port-forward, which connects to the pod's loopback address.
-            - { name: ALL_ADDRESSES, value: 'true' }
-            - { name: CLIENT_ONLY, value: 'true' }
+            - { name: ALL_ADDRESSES, value: "true" }
+            - { name: CLIENT_ONLY, value: "true" }
             - name: KEEPERS
               value: tcp://shop-node-0.shop-nodes:6742,tcp://shop-node-1.shop-nodes:6742,tcp://shop-node-2.shop-nodes:6742
             - { name: GROUP, value: shop-production }
             - { name: SECRET_FILE, value: /etc/disgover/secret }
-            - { name: MAX_LEASE_MS, value: '10000' }
-            - { name: DATABASE_POOL_SIZE, value: '3' }
+            - { name: MAX_LEASE_MS, value: "10000" }
+            - { name: DATABASE_POOL_SIZE, value: "3" }
             - name: DATABASE_URL
               valueFrom: { secretKeyRef: { name: shop, key: database-url } }
           ports:

@@ -16,7 +16,13 @@ x-agent: &agent
     # Without tokens, each container of this network and each program of the host may change everything.
     DISGOVER_HTTP_INSECURE: "true"
   healthcheck:
-    test: [CMD, node, --eval, "fetch('http://127.0.0.1:8642/v1/health').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+    test:
+      [
+        CMD,
+        node,
+        --eval,
+        "fetch('http://127.0.0.1:8642/v1/health').then(({ ok }) => process.exit(ok ? 0 : 1))",
+      ]
     interval: 10s
     start_period: 40s
 

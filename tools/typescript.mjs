@@ -2,18 +2,11 @@
 // tsx, which names each closure when it is created, and so slows simulations down.
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { register } from 'node:module';
+import { createRequire, registerHooks } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { isMainThread } from 'node:worker_threads';
-
-// Node loads this file again in the thread of the hooks.
-if (isMainThread) {
-  process.setSourceMapsEnabled(true);
-  register(import.meta.url);
-}
 
 /** The sources import `./x.js` for the file `x.ts`. */
-export function resolve(specifier, context, next) {
+function resolve(specifier, context, next) {
   if (!/^\.{1,2}\/.*\.js$/.test(specifier) || !/\.tsx?$/.test(context.parentURL))
     return next(specifier, context);
   const urls = ['ts', 'tsx'].map((type) => new URL(specifier.replace(/js$/, type), context.parentURL));
@@ -28,7 +21,7 @@ const hashOf = (...texts) => createHash('sha256').update(texts.join('\0')).diges
 const hasSources = Boolean(process.env.NODE_V8_COVERAGE);
 const compiler = hashOf(readFileSync(new URL(import.meta.url)), readFileSync(lockFile), hasSources);
 
-export async function load(url, context, next) {
+function load(url, context, next) {
   const [, loader] = /\.(tsx?)$/.exec(url) ?? [];
   if (loader === undefined) return next(url, context);
   const sourcefile = fileURLToPath(url);
@@ -37,7 +30,7 @@ export async function load(url, context, next) {
   const stamp = `// ${hashOf(compiler, text)}\n`;
   let source = readEntry(entry);
   if (!source.startsWith(stamp)) {
-    source = stamp + (await compile(text, loader, sourcefile));
+    source = stamp + compile(text, loader, sourcefile);
     writeEntry(entry, source);
   }
   return { format: 'module', source: source.slice(stamp.length), shortCircuit: true };
@@ -65,12 +58,12 @@ function writeEntry(entry, source) {
   }
 }
 
-async function compile(text, loader, sourcefile) {
-  const { transform } = await import('esbuild');
-  const { code } = await transform(text, {
+function compile(text, loader, sourcefile) {
+  const { transformSync } = createRequire(import.meta.url)('esbuild');
+  const { code } = transformSync(text, {
     loader,
     sourcefile,
-    target: 'node20',
+    target: 'node26',
     sourcemap: 'inline',
     sourcesContent: hasSources,
     tsconfigRaw: {
@@ -79,3 +72,6 @@ async function compile(text, loader, sourcefile) {
   });
   return code;
 }
+
+process.setSourceMapsEnabled(true);
+registerHooks({ resolve, load });

@@ -40,7 +40,7 @@ export async function measureSpread({ members }: { members: number }): Promise<r
 }
 
 async function until(clients: readonly Client[], holds: (client: Client) => Promise<boolean>): Promise<void> {
-  for (const until = performance.now() + PATIENCE_MS; performance.now() < until; ) {
+  for (const until = performance.now() + PATIENCE_MS; performance.now() < until;) {
     if ((await Promise.all(clients.map(holds))).every((isSo) => isSo)) return;
     await new Promise((resolve) => setTimeout(resolve, 20));
   }

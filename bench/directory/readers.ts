@@ -61,7 +61,7 @@ export async function readers(options: ReadersOptions): Promise<{ lost: number; 
   const start = performance.now();
   const registering: Promise<unknown>[] = [];
   let wanted = 0;
-  for (let made = 0; made < all; ) {
+  for (let made = 0; made < all;) {
     const due = Math.min(all, ((performance.now() - start) * changes) / 1_000);
     // A prime, so that all instances have their turn.
     for (; made < due; made++) {

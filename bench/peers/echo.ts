@@ -33,7 +33,7 @@ async function start(writer: (socket: Socket) => Write): Promise<Pingable> {
   const server = createServer({ noDelay: true }, (socket) => {
     const messages = new Messages();
     const write = writer(socket);
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       for (const message of messages.push(chunk)) write(message);
     });
     socket.on('error', () => socket.destroy());
@@ -55,7 +55,7 @@ async function meet({ id, port }: Address, writer: (socket: Socket) => Write): P
   const write = writer(socket);
   const messages = new Messages();
   const waiting: ((message: Buffer) => void)[] = []; // bounded by what is in flight
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     for (const message of messages.push(chunk)) waiting.shift()?.(message);
   });
   let [sent, seen] = [0, 0];

@@ -75,9 +75,6 @@ interface Libp2p {
 
 type Make = (options?: object) => unknown;
 
-// Part of it wants what Node has from 22 on.
-Object.assign(Promise, { withResolvers: Reflect.get(Promise, 'withResolvers') ?? withResolvers });
-
 const { createLibp2p } = (await installed('libp2p')) as { createLibp2p(options: object): Promise<Libp2p> };
 const { tcp } = (await installed('@libp2p/tcp')) as { readonly tcp: Make };
 const { noise } = (await installed('@chainsafe/libp2p-noise')) as { readonly noise: Make };
@@ -235,10 +232,4 @@ function endOf({ id, multiaddr: text }: Address): Multiaddr {
 function whereOf([first]: readonly Multiaddr[]): string {
   const [, , host, , port] = String(first).split('/');
   return `${host}:${port}`;
-}
-
-function withResolvers(this: PromiseConstructor): object {
-  const resolvers = {};
-  const promise = new this((resolve, reject) => Object.assign(resolvers, { resolve, reject }));
-  return Object.assign(resolvers, { promise });
 }

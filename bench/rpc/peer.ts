@@ -45,7 +45,7 @@ async function pinged({ send }: Ping, inFlight: number, ms: number): Promise<Pin
   const cpuBefore = cpuUs();
   const startedAt = performance.now();
   const worker = async () => {
-    for (let at = performance.now(); at - startedAt < ms; ) {
+    for (let at = performance.now(); at - startedAt < ms;) {
       await send();
       const now = performance.now();
       took.push(now - at);

@@ -239,6 +239,13 @@ tests:
       - alertname: DisgoverWarningPersists
         eval_time: 6m
         exp_alerts:
-          - exp_labels: { severity: warning, job: disgover, instance: host-1, condition: keeperConflict, code: ERR_KEEPER_CONFLICT }
+          - exp_labels:
+              {
+                severity: warning,
+                job: disgover,
+                instance: host-1,
+                condition: keeperConflict,
+                code: ERR_KEEPER_CONFLICT,
+              }
             exp_annotations:
               summary: host-1 keeps reporting keeperConflict. Its log has the cause and the remedy.

@@ -20,12 +20,11 @@ interface Hook {
 const CIRCLE_MS = 100;
 const REMOTE_CIRCLE_MS = 2_000;
 
-/** Shared by all kinds of actor. It slows all promises down on Node.js 20, so it is enabled only while hooks run. */
+/** Shared by all kinds of actor. */
 const currentHook = new AsyncLocalStorage<Hook>();
-let runningHooks = 0;
 
 export function isCalledFromDeactivate(): boolean {
-  return runningHooks > 0 && currentHook.getStore()?.isRunning === true;
+  return currentHook.getStore()?.isRunning === true;
 }
 
 export class Deactivations {
@@ -40,13 +39,11 @@ export class Deactivations {
   async run(name: string, deactivate: () => unknown): Promise<void> {
     const hook: Hook = { isRunning: true, awaited: new Set() };
     this.#hooks.set(name, hook);
-    runningHooks++;
     try {
       await currentHook.run(hook, deactivate);
     } finally {
       hook.isRunning = false;
       if (this.#hooks.get(name) === hook) this.#hooks.delete(name);
-      if (--runningHooks === 0) currentHook.disable();
     }
   }
 

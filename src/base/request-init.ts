@@ -9,16 +9,7 @@ export function withOptions(init: RequestInit, changed: object): RequestInit {
   });
 }
 
-const requests = new WeakMap<AbortSignal, object>();
-
-/**
- * The signal of a `Request`, or of options. On Node.js 20, the signal of a `Request` stops following the caller's signal once
- * the `Request` is garbage collected. So the result keeps its `Request` alive.
- */
+/** The signal of a `Request`, or of options. */
 export function signalOf(source: unknown): AbortSignal | undefined {
-  const holder = Object(source);
-  const { signal } = holder;
-  // Plain options are not kept, since their signal may live much longer than their body is needed.
-  if (signal instanceof AbortSignal && !Object.hasOwn(holder, 'signal')) requests.set(signal, holder);
-  return signal ?? undefined;
+  return Object(source).signal ?? undefined;
 }

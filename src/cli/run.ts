@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander';
 import { DisgoverError } from '../base/errors.js';
+import { checkNodeVersion } from '../base/platform/node-version.js';
 import { deferHangUp, interruption } from './interruption.js';
 import { exitCodes } from './output/exit-codes.js';
 import { failureOf } from './output/failure.js';
@@ -42,6 +43,7 @@ export async function run(args: readonly string[]): Promise<void> {
   // The engine's timers do not keep the process alive. This one does, until the command has ended.
   const alive = setInterval(() => {}, 2 ** 30);
   try {
+    checkNodeVersion();
     await program.parseAsync(args, { from: 'user' });
   } catch (error) {
     process.exitCode = report(error);

@@ -139,7 +139,6 @@ export class Connection {
         headers: { ...this.#headers, ...headers, ...(hasBody && { 'content-type': 'application/json' }) },
         ...(hasBody && { body: JSON.stringify(body) }),
         // An agent never redirects, and following a redirect would turn a POST into a GET.
-        // With 'error', Node.js 20 forgets the signal at the next garbage collection.
         redirect: 'manual',
       });
     } catch (cause) {

@@ -387,7 +387,7 @@ class StoredController implements Controller {
     try {
       await verdicts.restore(host.denials());
       if (memberOf(log.decided, host.own.node) === undefined) await this.#letIn(host.own);
-      for (let epoch = 0; epoch < log.epoch && !isArranged(log.decided); ) {
+      for (let epoch = 0; epoch < log.epoch && !isArranged(log.decided);) {
         epoch = log.epoch;
         for (const { id, roles, state } of host.members())
           if (isLiving({ state }) && mayStay(id) && !this.#checkRoles({ node: id, roles }))

@@ -63,8 +63,8 @@ export class DeferredSocket extends Socket {
     return this.#set('noDelay', (socket) => socket.setNoDelay(isOn));
   }
 
-  override setKeepAlive(...args: Parameters<Socket['setKeepAlive']>): this {
-    return this.#set('keepAlive', (socket) => socket.setKeepAlive(...args));
+  override setKeepAlive(...args: readonly unknown[]): this {
+    return this.#set('keepAlive', (socket) => socket.setKeepAlive(...(args as [])));
   }
 
   override ref(): this {

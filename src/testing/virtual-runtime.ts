@@ -74,7 +74,7 @@ export class VirtualRuntime implements Runtime {
 
   /** Like `setTimer`, with an absolute time. A time in the past means now. */
   setTimerAt(atMs: number, run: () => void): Timer {
-    // Unlike `Math.max`, this also treats NaN as now.
+    // biome-ignore lint/complexity/useMathMinMax: unlike `Math.max`, this also treats NaN as now.
     return this.#timers.push(atMs > this.#now ? atMs : this.#now, run);
   }
 
@@ -141,7 +141,7 @@ export class VirtualRuntime implements Runtime {
     if (this.#isDriven) throw new Error('time is already driven: inside of `run`, wait with `sleep`');
     this.#isDriven = true;
     try {
-      for (let events = EVENTS_FIRST_TURN; await this.#turn(events, untilMs, isOver); ) {
+      for (let events = EVENTS_FIRST_TURN; await this.#turn(events, untilMs, isOver);) {
         events = Math.min(4 * events, EVENTS_PER_TURN);
       }
     } finally {

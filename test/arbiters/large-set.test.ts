@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compose } from '../../arbiters/compose.js';
 import { gSet } from '../../arbiters/g-set.js';
 import { union } from '../../arbiters/union.js';

@@ -11,6 +11,7 @@ import { built, endAll, run } from '../support/command.js';
 /** What is wrong with the command line: arguments → exit code, message. */
 const refused: [args: string[], code: number, message: RegExp][] = [
   [['--sed', 'a'], 64, /^UNKNOWN_FLAG: "--sed" \(did you mean "--seed"\)$/],
+  [['etcd://u:secret@a:1'], 64, /^BAD_OPTION: too many arguments for 'agent'\. .* but got 1$/],
   [['--store=etcd://u:secret@a:1'], 64, /^UNKNOWN_FLAG: "--store"/],
   [['--control', 'etcd://u:secret@a:1?x'], 64, /^BAD_URL: --control: .* got "etcd:\/\/…@a:1\?…"$/],
   [['--data'], 64, /^MISSING_VALUE: "--data <directory>"$/],

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EventStream } from '../../src/client/event-stream.js';
 
 const utf8 = new TextEncoder();
@@ -33,9 +33,9 @@ describe('EventStream', () => {
     expect(eventsOf(utf8.encode(text))).to.deep.equal(events);
   });
 
-  it('reads the same events with any line ending and any chunk boundaries', () => {
+  it('reads the same events with any line ending and any chunk boundaries', async () => {
     const ends = fc.constantFrom('\n', '\r\n', '\r');
-    fc.assert(
+    await fc.assert(
       fc.property(ends, fc.array(fc.nat(300), { maxLength: 6 }), (end, cuts) => {
         const bytes = utf8.encode(text.replaceAll('\n', end));
         const places = [0, ...cuts.sort((a, b) => a - b), bytes.length];

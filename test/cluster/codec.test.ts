@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { GROUPS } from '../../src/cluster/directory/tombstones.js';
 import type { MemberState } from '../../src/cluster/members/state.js';
 import { type Item, itemBytes, MessageBuilder, readItems } from '../../src/cluster/wire/codec.js';
@@ -64,8 +64,8 @@ const item: fc.Arbitrary<Item> = fc.oneof(
 );
 
 describe('items of a cluster', () => {
-  it('are read as they were written', () => {
-    fc.assert(
+  it('are read as they were written', async () => {
+    await fc.assert(
       fc.property(fc.array(item, { maxLength: 5 }), (items) => {
         const bytes = Buffer.concat(items.map(itemBytes));
         expect(plain(readItems(bytes))).to.equal(plain(items));
@@ -91,14 +91,14 @@ describe('items of a cluster', () => {
     }
   });
 
-  it('are decoded from random bytes without an exception', () => {
+  it('are decoded from random bytes without an exception', async () => {
     const changed = fc.tuple(item, fc.nat(), fc.nat(255)).map(([each, at, value]) => {
       const bytes = itemBytes(each);
       bytes[at % bytes.length] = value;
       return bytes;
     });
     const cut = fc.tuple(changed, fc.nat()).map(([bytes, at]) => bytes.subarray(0, 1 + (at % bytes.length)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), cut, changed), (bytes) => {
         for (const read of readItems(bytes)) expect(readItems(itemBytes(read))).to.have.lengthOf(1);
       }),
@@ -106,8 +106,8 @@ describe('items of a cluster', () => {
     );
   });
 
-  it('fill a message up to its size limit', () => {
-    fc.assert(
+  it('fill a message up to its size limit', async () => {
+    await fc.assert(
       fc.property(fc.array(item, { maxLength: 10 }), fc.nat(2_000), (items, budget) => {
         const message = new MessageBuilder(budget);
         const added = items.filter((each) => message.add(each));

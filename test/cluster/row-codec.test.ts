@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { type Batch, split } from '../../src/cluster/directory/batch.js';
 import type { RowState } from '../../src/cluster/directory/row-state.js';
@@ -28,8 +28,8 @@ function batchOfDb(state: RowState): Batch {
 }
 
 describe('a batch with states', () => {
-  it('is read as it was written', () => {
-    fc.assert(
+  it('is read as it was written', async () => {
+    await fc.assert(
       fc.property(batchWithStates, (batch) => {
         expect(plain(read(bytesOf(batch)))).to.equal(plain([{ type: 'batch', batch }]));
       }),
@@ -42,8 +42,8 @@ describe('a batch with states', () => {
     expect(bytes.subarray(withoutStates(bytes).length)).to.deep.equal(framed(STATES, [4, ...stamp]));
   });
 
-  it('shows failing rows and standbys as ended to a reader that skips kind 12', () => {
-    fc.assert(
+  it('shows failing rows and standbys as ended to a reader that skips kind 12', async () => {
+    await fc.assert(
       fc.property(batchWithStates, (whole) => {
         const { hasStates: _, ...batch } = whole;
         const rows = batch.rows.map(({ number, id, contact, state }) => {
@@ -96,8 +96,8 @@ describe('a batch with states', () => {
 describe('split', () => {
   const cases = fc.tuple(fc.oneof(batch, batchWithStates), fc.integer({ min: 300, max: 4_096 }));
 
-  it('keeps each batch within the budget, unless it has a single row', () => {
-    fc.assert(
+  it('keeps each batch within the budget, unless it has a single row', async () => {
+    await fc.assert(
       fc.property(cases, ([whole, budget]) => {
         for (const part of split(whole, budget))
           if (part.rows.length !== 1) expect(bytesOf(part).length).to.be.at.most(budget);
@@ -106,8 +106,8 @@ describe('split', () => {
     );
   });
 
-  it('gives all rows with their states, in batches without a gap', () => {
-    fc.assert(
+  it('gives all rows with their states, in batches without a gap', async () => {
+    await fc.assert(
       fc.property(cases, ([whole, budget]) => {
         const parts = [...split(whole, budget)];
         expect(plain(rowsOf(read(...parts.map(bytesOf))))).to.equal(plain(whole.rows));
@@ -121,8 +121,8 @@ describe('split', () => {
 });
 
 describe('items about tombstones and evicted origins', () => {
-  it('carry a tombstone with or without its proof', () => {
-    fc.assert(
+  it('carry a tombstone with or without its proof', async () => {
+    await fc.assert(
       fc.property(tombstone, (tombstone) => {
         const item: Item = { type: 'tombstone', tombstone };
         expect(plain(read(itemBytes(item)))).to.equal(plain([item]));

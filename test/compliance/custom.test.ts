@@ -6,7 +6,6 @@ import { expect } from 'chai';
 import type { Link, TransportInfo } from 'disgover/plugin';
 import { transportSuite } from 'disgover/testing';
 import sinon from 'sinon';
-import { withResolvers } from '../../src/base/runtime/with-resolvers.js';
 import { listenTo } from '../transports/tcp/raw-peer.js';
 
 // The example runs when it is imported, and prints what it finds.
@@ -18,7 +17,7 @@ transportSuite({ describe, it }, lines, { name: 'the transport of the example', 
 describe('the transport of the example', () => {
   it('loses only the link when a peer resets its connection', async () => {
     const transport = lines();
-    const accepted = withResolvers<Link>();
+    const accepted = Promise.withResolvers<Link>();
     const { port } = (await transport.listen(accepted.resolve)) as TransportInfo;
     try {
       const socket = connect(port as number, '127.0.0.1');

@@ -26,7 +26,7 @@ describe('a process that stalls while requests are in flight', () => {
             node.find(idOf(`nobody ${i}`), { fresh: true }),
           );
           await turn(); // the requests have been sent
-          for (const until = performance.now() + 700; performance.now() < until; );
+          for (const until = performance.now() + 700; performance.now() < until;);
           expect(await Promise.all(finds)).to.deep.equal(new Array(count).fill(undefined));
           expect(removed).to.deep.equal([]);
         } finally {

@@ -141,7 +141,7 @@ describe('disgover hops', () => {
 
   const modules: [what: string, code: string, stderr: RegExp][] = [
     ['sets a timer', 'setInterval(() => {}, 1000);', /^1 of 1 cells/],
-    // Node 24 and later print a warning of their own first.
+    // Node.js prints a warning of its own first.
     ['never loads', 'await new Promise(() => {});', /^ARBITER_LOAD_FAILED: /m],
     ['leaves a promise rejected', 'Promise.reject(new Error());', /^ARBITER_THREW: /],
   ];

@@ -305,7 +305,8 @@ describe('the resolver', () => {
       const dispatcher = new Agent({ allowH2: true, connect: { ca: pem('ca.crt') } });
       ends.push(() => dispatcher.destroy());
       expect(await get(`https://${SECURE}/`, { dispatcher: dispatcher as never })).to.equal(`a ${SECURE}/`);
-      expect(dropped).to.equal(1);
+      // undici itself tries the same connection once more.
+      expect(dropped).to.equal(2);
     });
 
     it('does not let an interceptor resolve the host of an endpoint as a service name', async () => {

@@ -468,14 +468,13 @@ describe('the package', function () {
     await runNode(['--experimental-vm-modules', 'node_modules/jest/bin/jest.js'], project);
   });
 
-  for (const [version, ...more] of [['1.0.0'], ['2', 'node@24']])
+  for (const version of ['1.0.0', '2'])
     it(`installs beside @kubernetes/client-node ${version}, and reads a kubeconfig with it`, async () => {
       const project = join(folder, `kubernetes-${version}`);
       await install(`@kubernetes/client-node@${version}`, project);
-      await npm(['install', tarball, ...more], project);
+      await npm(['install', tarball], project);
       await cp(new URL('fixtures/kubeconfig.js', import.meta.url), join(project, 'program.js'));
-      const node = more.length > 0 ? join(project, 'node_modules/.bin/node') : process.execPath;
-      expect(await run(node, ['program.js', join(root, 'test/fixtures/tls')], project)).to.equal(
+      expect(await run(process.execPath, ['program.js', join(root, 'test/fixtures/tls')], project)).to.equal(
         'Bearer mine\n',
       );
     });

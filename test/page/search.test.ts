@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { errorsIn, search } from '../../page/search.js';
 
 const items = ['billing', 'printer', 'old printer', 'blueprint', 'thermostat-3'].map((title) => ({
@@ -43,10 +43,10 @@ describe('the search of the page', () => {
     expect(found('xyz')).to.deep.equal([]);
   });
 
-  it('counts errors as the table of edit distances does', () => {
+  it('counts errors as the table of edit distances does', async () => {
     const text = (maxLength: number) => fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength });
     const word = text(32).filter((word) => word !== '');
-    fc.assert(
+    await fc.assert(
       fc.property(word, text(40), (word, text) => {
         expect(errorsIn(word, text)).to.equal(errorsByTable(word, text));
       }),

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SortedList } from '../../page/sorted-list.js';
 
 interface Item {
@@ -8,10 +8,10 @@ interface Item {
 }
 
 describe('SortedList', () => {
-  it('holds the same items as a Map, in order, after random changes', () => {
+  it('holds the same items as a Map, in order, after random changes', async () => {
     const item = fc.record({ id: fc.constantFrom('a', 'b', 'c', 'd', 'e'), rank: fc.nat(3) });
     const compare = (a: Item, b: Item) => a.rank - b.rank || (a.id < b.id ? -1 : 1);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item), fc.array(fc.record({ item, isGone: fc.boolean() })), (first, changes) => {
         const list = new SortedList<Item>(compare);
         list.fill(first);

@@ -1,7 +1,8 @@
 // Every shipped arbiter keeps the laws that let replicas converge in any order of arrival.
 
+import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compose, type FieldRule } from '../../arbiters/compose.js';
 import { gSet } from '../../arbiters/g-set.js';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
@@ -150,14 +151,14 @@ const commutative = (m: ArbiterFunction) =>
   fc.property(contact, contact, contact, (a, b, _c) => expectSame(m(a, b), m(b, a)));
 
 /** A failure tells the seed and the path that replay it: `fc.assert(property, { seed, path })`. */
-const holds = <Inputs>(property: fc.IProperty<Inputs>) => fc.assert(property, { numRuns: runs });
+const holds = <Inputs>(property: fc.Property<Inputs>) => fc.assert(property, { numRuns: runs });
 
 for (const [name, { arbiter: m }] of Object.entries(shipped)) {
   const n = (a: Contact) => m(undefined, a);
 
   describe(`laws of ${name}`, () => {
-    it('is closed: the result is a contact of the same id that survives encoding', () => {
-      holds(
+    it('is closed: the result is a contact of the same id that survives encoding', async () => {
+      await holds(
         fc.property(contact, contact, (a, b) => {
           for (const result of [m(a, b), n(a)]) {
             expect(result.id).to.equal(id);
@@ -167,8 +168,8 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
       );
     });
 
-    it('is pure: inputs stay as they are, and the same inputs give the same result', () => {
-      holds(
+    it('is pure: inputs stay as they are, and the same inputs give the same result', async () => {
+      await holds(
         fc.property(contact, contact, (a, b) => {
           const before = [shown(a), shown(b)];
           expectSame(m(a, b), m(structuredClone(a), structuredClone(b)));
@@ -177,8 +178,8 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
       );
     });
 
-    it('is normal: normalising either input first does not change a merge', () => {
-      holds(
+    it('is normal: normalising either input first does not change a merge', async () => {
+      await holds(
         fc.property(contact, contact, (a, b) => {
           expectSame(n(n(a)), n(a));
           expectSame(m(n(a), b), m(a, b));
@@ -187,8 +188,8 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
       );
     });
 
-    it('is idempotent', () => {
-      holds(
+    it('is idempotent', async () => {
+      await holds(
         fc.property(contact, (a) => {
           expectSame(m(a, a), n(a));
           expectSame(m(a, structuredClone(a)), n(a));
@@ -200,8 +201,8 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
 
     it('is associative', () => holds(associative(m)));
 
-    it('absorbs contacts that were merged before', () => {
-      holds(
+    it('absorbs contacts that were merged before', async () => {
+      await holds(
         fc.property(contact, contact, (a, b) => {
           const merged = m(a, b);
           expectSame(m(merged, a), merged);
@@ -211,8 +212,8 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
       );
     });
 
-    it('returns the incumbent itself when nothing changes', () => {
-      holds(
+    it('returns the incumbent itself when nothing changes', async () => {
+      await holds(
         fc.property(contact, contact, (a, b) => {
           const incumbent = deepFrozen(m(a, b));
           expect(m(incumbent, structuredClone(a))).to.equal(incumbent);
@@ -221,7 +222,7 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
       );
     });
 
-    it('converges within the size limit, in any order of arrival and with duplicates', () => {
+    it('converges within the size limit, in any order of arrival and with duplicates', async () => {
       const heard = fc
         .array(contact, { minLength: 2, maxLength: 8 })
         .chain((contacts) =>
@@ -230,7 +231,7 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
             fc.shuffledSubarray([...contacts, ...contacts], { minLength: 2 * contacts.length }),
           ),
         );
-      holds(
+      await holds(
         fc.property(heard, ([once, twice]) => {
           const replica = once.reduce<Contact | undefined>(
             (stored, arriving) => m(stored, arriving),
@@ -262,8 +263,8 @@ describe('laws of union', () => {
   const written = (value: unknown) => (value === undefined ? '' : (canonicalJson(value) as string));
   const expectEqual = (a: unknown, b: unknown) => expect(written(a)).to.equal(written(b));
 
-  it('is idempotent, commutative, associative and normal, and keeps to its bytes', () => {
-    fc.assert(
+  it('is idempotent, commutative, associative and normal, and keeps to its bytes', async () => {
+    await fc.assert(
       fc.property(small, small, small, (a, b, c) => {
         expectEqual(merge(a, b), merge(b, a));
         expectEqual(merge(merge(a, b), c), merge(a, merge(b, c)));
@@ -278,10 +279,10 @@ describe('laws of union', () => {
 });
 
 describe('the order of vectorClock', () => {
-  it('agrees with compareVectorClocks wherever one version dominates the other', () => {
+  it('agrees with compareVectorClocks wherever one version dominates the other', async () => {
     const clocks = fc.oneof(clock, clockMap);
     const { arbiter } = vectorClock();
-    holds(
+    await holds(
       fc.property(clocks, clocks, data, data, (left, right, ...said) => {
         const [a, b] = [left, right].map((version, i) => ({ id, vectorClock: version, data: said[i] }));
         const order = compareVectorClocks(left, right);
@@ -320,15 +321,13 @@ describe('the law checks', () => {
   };
 
   for (const [name, [arbiter, law]] of Object.entries(planted)) {
-    it(`find ${name}`, () => {
-      expect(fc.check(law(arbiter), { seed: 1, numRuns: 20_000 }).failed).to.equal(true);
-    });
+    it(`find ${name}`, () =>
+      rejects(fc.assert(law(arbiter), { seed: 1, numRuns: 20_000 }), /Property failed after/));
   }
 
-  it('use some contacts that are too large to merge whole', () => {
-    const sizes = fc
-      .sample(contact, { seed: 1, numRuns: 2_000 })
-      .map((value) => EncodedContact.from(value).bytes.length);
+  it('use some contacts that are too large to merge whole', async () => {
+    const contacts = await fc.sample(contact, { seed: 1, numRuns: 2_000 });
+    const sizes = contacts.map((value) => EncodedContact.from(value).bytes.length);
     expect(sizes.filter((size) => size > 1_500).length).to.be.above(20);
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { closestOf } from '../../src/base/id/closest-list.js';
 import { bucketIndex } from '../../src/base/id/distance.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';

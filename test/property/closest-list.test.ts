@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ClosestList, closestOf } from '../../src/base/id/closest-list.js';
 import type { Key } from '../../src/base/id/key.js';
 import { key, nearKey } from '../support/arbitraries.js';
@@ -22,8 +22,8 @@ function model(target: Key, items: readonly Item[], capacity: number): Item[] {
 }
 
 describe('ClosestList', () => {
-  it('holds the first items of the fully sorted input', () => {
-    fc.assert(
+  it('holds the first items of the fully sorted input', async () => {
+    await fc.assert(
       fc.property(
         key,
         fc.array(item, { maxLength: 60 }),
@@ -37,8 +37,8 @@ describe('ClosestList', () => {
     );
   });
 
-  it('hands back everything that it does not hold, exactly once', () => {
-    fc.assert(
+  it('hands back everything that it does not hold, exactly once', async () => {
+    await fc.assert(
       fc.property(
         key,
         fc.array(item, { maxLength: 60 }),
@@ -54,9 +54,9 @@ describe('ClosestList', () => {
     );
   });
 
-  it('stays sorted and unique under any adding and removing', () => {
+  it('stays sorted and unique under any adding and removing', async () => {
     const step = fc.record({ isAdd: fc.boolean(), item });
-    fc.assert(
+    await fc.assert(
       fc.property(nearKey, fc.array(step, { maxLength: 60 }), (target, steps) => {
         const list = new ClosestList<Item>(target, 10);
         for (const { isAdd, item: each } of steps) {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Refusal } from '../../src/base/errors.js';
 import {
   bytesOfContactId,
@@ -13,8 +13,8 @@ import { contact, encodedContact, idBytes } from '../support/arbitraries.js';
 import { sized } from '../support/size.js';
 
 describe('ContactId', () => {
-  it('has exactly one spelling for a string of bytes', () => {
-    fc.assert(
+  it('has exactly one spelling for a string of bytes', async () => {
+    await fc.assert(
       fc.property(idBytes, (bytes) => {
         const id = contactIdOfBytes(bytes);
         expect(id).to.equal(Buffer.from(bytes).toString('base64'));
@@ -25,7 +25,7 @@ describe('ContactId', () => {
     );
   });
 
-  it('has no alias: it refuses any text but canonical base64', () => {
+  it('has no alias: it refuses any text but canonical base64', async () => {
     const letters = fc.string({ unit: fc.constantFrom(...'ABgw049+/=-_ \n'), maxLength: 12 });
     const edited = fc
       .tuple(idBytes, fc.nat(400), fc.constantFrom('', '=', '==', '-', '_', ' ', '\n', 'B', 'h', '\u0000'))
@@ -34,7 +34,7 @@ describe('ContactId', () => {
         const place = at % (id.length + 1);
         return id.slice(0, place) + piece + id.slice(place + (at % 2));
       });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(letters, edited, fc.string()), (text) => {
         const id = checkContactId(text);
         if (id instanceof Refusal) {
@@ -53,8 +53,8 @@ describe('ContactId', () => {
 });
 
 describe('EncodedContact', () => {
-  it('decodes to the encoded contact, field by field', () => {
-    fc.assert(
+  it('decodes to the encoded contact, field by field', async () => {
+    await fc.assert(
       fc.property(contact, (value) => {
         const { bytes } = EncodedContact.from(value);
         expect(bytes.length).to.be.at.most(limits.contactBytes);
@@ -64,8 +64,8 @@ describe('EncodedContact', () => {
     );
   });
 
-  it('encodes what it decoded to the same bytes', () => {
-    fc.assert(
+  it('encodes what it decoded to the same bytes', async () => {
+    await fc.assert(
       fc.property(encodedContact, ({ bytes }) => {
         expect(EncodedContact.from(EncodedContact.ofBytes(bytes).contact).bytes).to.deep.equal(bytes);
       }),
@@ -73,8 +73,8 @@ describe('EncodedContact', () => {
     );
   });
 
-  it('does not depend on the order of keys', () => {
-    fc.assert(
+  it('does not depend on the order of keys', async () => {
+    await fc.assert(
       fc.property(contact, (value) => {
         const reversed = Object.fromEntries(Object.entries(value).reverse());
         expect(EncodedContact.from(reversed).bytes).to.deep.equal(EncodedContact.from(value).bytes);
@@ -82,8 +82,8 @@ describe('EncodedContact', () => {
     );
   });
 
-  it('tells different contacts apart', () => {
-    fc.assert(
+  it('tells different contacts apart', async () => {
+    await fc.assert(
       fc.property(encodedContact, encodedContact, (a, b) => {
         const isSame = Buffer.compare(a.bytes, b.bytes) === 0;
         expect(a.equals(b)).to.equal(isSame);
@@ -91,12 +91,12 @@ describe('EncodedContact', () => {
     );
   });
 
-  it('parses any bytes to a refusal, or to a contact that encodes again', () => {
+  it('parses any bytes to a refusal, or to a contact that encodes again', async () => {
     const json = fc.oneof(
       fc.json().map((text) => Buffer.from(text)),
       fc.uint8Array({ maxLength: 64 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(idBytes, json, (id, fields) => {
         const encoded = EncodedContact.ofBytes(Buffer.concat([Uint8Array.of(id.length), id, fields]));
         const parsed = encoded.parse();
@@ -108,7 +108,7 @@ describe('EncodedContact', () => {
     );
   });
 
-  it('encodes or refuses any value', () => {
+  it('encodes or refuses any value', async () => {
     const anything = fc.anything({
       withBigInt: true,
       withDate: true,
@@ -118,13 +118,13 @@ describe('EncodedContact', () => {
       withSparseArray: true,
       withNullPrototype: true,
       withObjectString: true,
-      withUnicodeString: true,
+      stringUnit: 'binary',
     });
     const almost = fc.record(
       { id: fc.oneof(fc.constant('Zm9v'), anything), data: anything, transport: anything },
       { requiredKeys: [] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(anything, almost), (value) => {
         const encoded = EncodedContact.encode(value);
         if (encoded instanceof EncodedContact)

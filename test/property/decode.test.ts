@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { faultCodes, Refusal } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
@@ -57,8 +57,8 @@ function check(frame: Uint8Array): Message | BadFrame {
 }
 
 describe('decode', () => {
-  it('returns the encoded message', () => {
-    fc.assert(
+  it('returns the encoded message', async () => {
+    await fc.assert(
       fc.property(message, (each) => {
         const frame = Buffer.from(encode(each));
         const decoded = check(frame);
@@ -69,7 +69,7 @@ describe('decode', () => {
     );
   });
 
-  it('returns the values in the parts about copies', () => {
+  it('returns the values in the parts about copies', async () => {
     const partsOf = (each: object) => {
       const {
         question,
@@ -104,7 +104,7 @@ describe('decode', () => {
         origins,
       ];
     };
-    fc.assert(
+    await fc.assert(
       fc.property(message, (each) => {
         expect(partsOf(decode(encode(each)))).to.deep.equal(partsOf(each));
       }),
@@ -112,7 +112,7 @@ describe('decode', () => {
     );
   });
 
-  it('returns the values in the parts about joining, closing and claimed contacts', () => {
+  it('returns the values in the parts about joining, closing and claimed contacts', async () => {
     const partsOf = (each: object) => {
       const { share, closing, announced, unsure, hasMore, withdrewAll } = each as Partial<
         Omit<FindNode, 'type'> & Omit<Nodes, 'type'>
@@ -120,7 +120,7 @@ describe('decode', () => {
       const leases = announced?.map(({ leaseMs }) => leaseMs);
       return [share, closing, leases, unsure, hasMore, withdrewAll];
     };
-    fc.assert(
+    await fc.assert(
       fc.property(message, (each) => {
         expect(partsOf(decode(encode(each)))).to.deep.equal(partsOf(each));
       }),
@@ -128,13 +128,13 @@ describe('decode', () => {
     );
   });
 
-  it('returns the values in the parts about keepers', () => {
+  it('returns the values in the parts about keepers', async () => {
     const partsOf = (each: object) => {
       const { book, asksSeating, asksOwner } = each as Ping;
       const { pledged, seating, isOwnerSilent } = each as Pong;
       return [(each as Hello).isKeeper, book, asksSeating, asksOwner, pledged, seating, isOwnerSilent];
     };
-    fc.assert(
+    await fc.assert(
       fc.property(message, (each) => {
         expect(partsOf(decode(encode(each)))).to.deep.equal(partsOf(each));
       }),
@@ -142,9 +142,9 @@ describe('decode', () => {
     );
   });
 
-  it('decodes or refuses messages whose optional parts were changed', () => {
+  it('decodes or refuses messages whose optional parts were changed', async () => {
     const change = fc.record({ fromEnd: fc.nat(60), byte: fc.oneof(fc.nat(15), fc.nat(255)) });
-    fc.assert(
+    await fc.assert(
       fc.property(message, fc.array(change, { minLength: 1, maxLength: 3 }), (each, changes) => {
         const frame = Buffer.from(encode(each));
         for (const { fromEnd, byte } of changes) frame[Math.max(0, frame.length - 1 - fromEnd)] = byte;
@@ -154,10 +154,10 @@ describe('decode', () => {
     );
   });
 
-  it('decodes or refuses any bytes', () => {
+  it('decodes or refuses any bytes', async () => {
     const kind = fc.constantFrom(...Object.values(Kind));
     const bytes = fc.uint8Array({ maxLength: 300 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           bytes,
@@ -171,9 +171,9 @@ describe('decode', () => {
     );
   });
 
-  it('decodes or refuses golden frames that were cut, lengthened and changed', () => {
+  it('decodes or refuses golden frames that were cut, lengthened and changed', async () => {
     const change = fc.record({ at: fc.nat(), byte: fc.nat(255) });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...golden, ...bad),
         fc.array(change, { maxLength: 4 }),

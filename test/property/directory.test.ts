@@ -1,7 +1,7 @@
 // Directories converge although messages are lost, repeated and reordered.
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compose } from '../../arbiters/compose.js';
 import { gSet } from '../../arbiters/g-set.js';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
@@ -132,8 +132,8 @@ function compare(from: DirectoryMember, to: DirectoryMember): void {
 
 for (const [name, arbiter] of Object.entries(shipped)) {
   describe(`directories with ${name}`, () => {
-    it('converge on exactly the registered contacts after losses, duplicates and restarts', () => {
-      fc.assert(
+    it('converge on exactly the registered contacts after losses, duplicates and restarts', async () => {
+      await fc.assert(
         fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
           const cluster = new Cluster(arbiter);
           for (const each of steps) cluster.take(each);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DisgoverError } from '../../src/base/errors.js';
 import type { Disgover } from '../../src/node/disgover.js';
 import { idOf } from '../support/ids.js';
@@ -81,7 +81,7 @@ async function make(
 describe('Disgover, under any sequence of calls', () => {
   it('settles every call once, with a code or the reason of its signal, and leaves nothing after close', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(call, { minLength: 1, maxLength: 25 }),
         fc.integer({ min: 1, max: 1_000 }),
         fc.constantFrom(0, 0.2),
@@ -121,7 +121,7 @@ describe('Disgover, under any sequence of calls', () => {
       thenMs: fc.nat(80),
     });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 2, maxLength: 12 }),
         fc.integer({ min: 1, max: 1_000 }),
         // Where nodes outnumber the holders, those that ask hold nothing, as in a large network.

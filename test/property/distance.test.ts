@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bucketIndex, compareDistance, keyInBucket } from '../../src/base/id/distance.js';
 import { key, nearKey } from '../support/arbitraries.js';
 import { distanceOf, keyAtDistance } from '../support/ids.js';
@@ -10,8 +10,8 @@ const sign = (target: Parameters<typeof compareDistance>[0], ...[a, b]: [typeof 
   Math.sign(compareDistance(target, a, b));
 
 describe('compareDistance', () => {
-  it('agrees with the distances as numbers of 256 bits', () => {
-    fc.assert(
+  it('agrees with the distances as numbers of 256 bits', async () => {
+    await fc.assert(
       fc.property(anyKey, anyKey, anyKey, (target, a, b) => {
         const [toA, toB] = [distanceOf(target, a), distanceOf(target, b)];
         expect(sign(target, a, b)).to.equal(toA < toB ? -1 : toA > toB ? 1 : 0);
@@ -20,8 +20,8 @@ describe('compareDistance', () => {
     );
   });
 
-  it('is antisymmetric, transitive, and zero for equal keys only', () => {
-    fc.assert(
+  it('is antisymmetric, transitive, and zero for equal keys only', async () => {
+    await fc.assert(
       fc.property(anyKey, anyKey, anyKey, anyKey, (target, a, b, c) => {
         expect(sign(target, a, b)).to.equal(0 - sign(target, b, a) + 0);
         expect(sign(target, a, b) === 0).to.equal(Buffer.compare(a, b) === 0);
@@ -31,8 +31,8 @@ describe('compareDistance', () => {
     );
   });
 
-  it('is unidirectional: only one key lies at a given distance', () => {
-    fc.assert(
+  it('is unidirectional: only one key lies at a given distance', async () => {
+    await fc.assert(
       fc.property(anyKey, fc.bigInt({ min: 0n, max: 2n ** 256n - 1n }), (target, distance) => {
         const there = keyAtDistance(target, distance);
         expect(distanceOf(target, there)).to.equal(distance);
@@ -41,8 +41,8 @@ describe('compareDistance', () => {
     );
   });
 
-  it('never ties for keys that differ in their last bytes, where a double would', () => {
-    fc.assert(
+  it('never ties for keys that differ in their last bytes, where a double would', async () => {
+    await fc.assert(
       fc.property(key, fc.bigInt({ min: 2n ** 200n, max: 2n ** 256n - 2n }), (target, distance) => {
         expect(sign(target, keyAtDistance(target, distance), keyAtDistance(target, distance + 1n))).to.equal(
           -1,
@@ -53,8 +53,8 @@ describe('compareDistance', () => {
 });
 
 describe('bucketIndex', () => {
-  it('is the logarithm of the distance, the same from both ends', () => {
-    fc.assert(
+  it('is the logarithm of the distance, the same from both ends', async () => {
+    await fc.assert(
       fc.property(anyKey, anyKey, (a, b) => {
         const distance = distanceOf(a, b);
         expect(bucketIndex(a, b)).to.equal(distance === 0n ? undefined : distance.toString(2).length - 1);
@@ -66,8 +66,8 @@ describe('bucketIndex', () => {
 });
 
 describe('keyInBucket', () => {
-  it('falls in the bucket asked for', () => {
-    fc.assert(
+  it('falls in the bucket asked for', async () => {
+    await fc.assert(
       fc.property(
         anyKey,
         fc.nat(255),

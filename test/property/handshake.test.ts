@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Identity } from '../../src/base/identity/identity.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
@@ -30,8 +30,8 @@ function pair(): { a: Shaking; b: Shaking } {
 }
 
 describe('a handshake between nodes with keys', () => {
-  it('fails when any byte of HELLO or PROOF is changed', () => {
-    fc.assert(
+  it('fails when any byte of HELLO or PROOF is changed', async () => {
+    await fc.assert(
       fc.property(mutation, ({ frame: which, at, flipped, haveMet }) => {
         const { a, b } = pair();
         if (haveMet) shake(a, b);
@@ -125,7 +125,7 @@ describe('a session whose peer never proves its identity', () => {
   for (const [kind, options, told] of kinds) {
     it(`does not open, keeps nothing, and ends in time, with any frames in any order, in a group ${kind}`, async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(frame, { minLength: 1, maxLength: 14 }), async (frames) => {
+        fc.property(fc.array(frame, { minLength: 1, maxLength: 14 }), async (frames) => {
           const world = new SessionNetwork();
           const announced: EncodedContact[] = [];
           const b = await world.peer('b', {

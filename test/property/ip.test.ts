@@ -1,6 +1,6 @@
 import { isIP, isIPv4, isIPv6, SocketAddress } from 'node:net';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { holds, masked } from '../../src/base/address/cidr.js';
 import { checkHost } from '../../src/base/address/host.js';
 import { parseIp, printIp, unmappedIp } from '../../src/base/address/ip.js';
@@ -137,8 +137,8 @@ describe('IP addresses as text', () => {
     }
   });
 
-  it('are read as the system reads them, whatever the text', () => {
-    fc.assert(
+  it('are read as the system reads them, whatever the text', async () => {
+    await fc.assert(
       fc.property(fc.oneof(likeIPv6, likeIPv4, fc.string({ maxLength: 12 })), (text) => {
         expect(parseIp(text) !== undefined).to.equal(systemAccepts(text));
       }),
@@ -146,8 +146,8 @@ describe('IP addresses as text', () => {
     );
   });
 
-  it('are printed as the system prints them', () => {
-    fc.assert(
+  it('are printed as the system prints them', async () => {
+    await fc.assert(
       fc.property(ipv6, (bytes) => {
         const full = Buffer.from(bytes)
           .toString('hex')
@@ -158,8 +158,8 @@ describe('IP addresses as text', () => {
     );
   });
 
-  it('are read back from what is printed', () => {
-    fc.assert(
+  it('are read back from what is printed', async () => {
+    await fc.assert(
       fc.property(address, (bytes) => {
         expect(parseIp(printIp(bytes))).to.deep.equal(bytes);
       }),
@@ -168,8 +168,8 @@ describe('IP addresses as text', () => {
 });
 
 describe('IP addresses as bytes', () => {
-  it('lie in a range, mapped ones in that of IPv4 once unmapped', () => {
-    fc.assert(
+  it('lie in a range, mapped ones in that of IPv4 once unmapped', async () => {
+    await fc.assert(
       fc.property(ipv4, (bytes) => {
         const mapped = Uint8Array.from([...new Array(10).fill(0), 0xff, 0xff, ...bytes]);
         expect(rangeOf(unmappedIp(mapped))).to.equal(rangeOf(bytes));
@@ -177,8 +177,8 @@ describe('IP addresses as bytes', () => {
     );
   });
 
-  it('lie in each of their networks, and share one with addresses that share its bits', () => {
-    fc.assert(
+  it('lie in each of their networks, and share one with addresses that share its bits', async () => {
+    await fc.assert(
       fc.property(address, fc.nat(128), fc.nat(127), (bytes, length, flipped) => {
         const bits = Math.min(length, bytes.length * 8);
         const block = { bytes: masked(bytes, bits), bits };

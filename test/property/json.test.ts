@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Refusal } from '../../src/base/errors.js';
 import { utf8 } from '../../src/base/id/bytes.js';
 import { canonicalJson, parseJson } from '../../src/base/wire/json.js';
@@ -7,8 +7,8 @@ import { json } from '../support/arbitraries.js';
 import { sized } from '../support/size.js';
 
 describe('canonicalJson', () => {
-  it('is undone by parseJson', () => {
-    fc.assert(
+  it('is undone by parseJson', async () => {
+    await fc.assert(
       fc.property(json, (value) => {
         expect(parseJson(utf8(canonicalJson(value) as string))).to.deep.equal(value);
       }),
@@ -16,8 +16,8 @@ describe('canonicalJson', () => {
     );
   });
 
-  it('is the identity on its own texts', () => {
-    fc.assert(
+  it('is the identity on its own texts', async () => {
+    await fc.assert(
       fc.property(json, (value) => {
         const text = canonicalJson(value) as string;
         expect(canonicalJson(parseJson(utf8(text)))).to.equal(text);
@@ -26,8 +26,8 @@ describe('canonicalJson', () => {
     );
   });
 
-  it('matches JSON.stringify, except for the order of keys', () => {
-    fc.assert(
+  it('matches JSON.stringify, except for the order of keys', async () => {
+    await fc.assert(
       fc.property(json, (value) => {
         const text = canonicalJson(value) as string;
         expect(text.length).to.equal(JSON.stringify(value).length);
@@ -38,7 +38,7 @@ describe('canonicalJson', () => {
 });
 
 describe('parseJson', () => {
-  it('accepts only texts that JSON.parse accepts, with the same result', () => {
+  it('accepts only texts that JSON.parse accepts, with the same result', async () => {
     const text = fc.oneof(
       fc.json(),
       fc.string(),
@@ -54,7 +54,7 @@ describe('parseJson', () => {
           return whole.slice(0, place) + piece + whole.slice(place);
         }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, (each) => {
         const value = parseJson(Buffer.from(each));
         let wanted: unknown;
@@ -81,8 +81,8 @@ describe('parseJson', () => {
     );
   });
 
-  it('reports the position of the fault in a truncated text', () => {
-    fc.assert(
+  it('reports the position of the fault in a truncated text', async () => {
+    await fc.assert(
       fc.property(fc.json(), fc.nat(), (whole, at) => {
         const cut = whole.slice(0, at % whole.length);
         const value = parseJson(Buffer.from(cut));
@@ -95,8 +95,8 @@ describe('parseJson', () => {
     );
   });
 
-  it('does not throw for any bytes', () => {
-    fc.assert(
+  it('does not throw for any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         parseJson(bytes);
       }),

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AbortScope } from '../../src/base/runtime/abort.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import type { Nodes } from '../../src/base/wire/messages.js';
@@ -109,8 +109,8 @@ function checkOutcome(
 }
 
 describe('Lookup, in any network', () => {
-  it('asks no node twice, awaits at most alpha, and ends with the closest nodes that answered', () => {
-    fc.assert(
+  it('asks no node twice, awaits at most alpha, and ends with the closest nodes that answered', async () => {
+    await fc.assert(
       fc.property(scene, (given) => {
         const { k, alpha, maxRequests, maxCandidates, start } = given;
         const network = topology(target, given.knows);
@@ -133,8 +133,8 @@ describe('Lookup, in any network', () => {
     );
   });
 
-  it('finds the k closest nodes when all nodes are alive and know each other', () => {
-    fc.assert(
+  it('finds the k closest nodes when all nodes are alive and know each other', async () => {
+    await fc.assert(
       fc.property(scene, fc.integer({ min: 1, max: 24 }), (given, size) => {
         const everybody = Array.from({ length: size }, (_, i) => i);
         const knows = Object.fromEntries(everybody.map((node) => [node, everybody]));
@@ -151,8 +151,8 @@ describe('Lookup, in any network', () => {
 });
 
 describe('DisjointLookup, in any network', () => {
-  it('asks no node twice across its paths, awaits at most one on each path, and ends', () => {
-    fc.assert(
+  it('asks no node twice across its paths, awaits at most one on each path, and ends', async () => {
+    await fc.assert(
       fc.property(scene, fc.integer({ min: 2, max: 4 }), (given, paths) => {
         const network = topology(target, given.knows);
         const lookup = new DisjointLookup(target, paths, given);
@@ -194,7 +194,7 @@ describe('runLookup, in every interleaving', () => {
 
   it('settles once, with a step for each request that was settled', async () => {
     await fc.assert(
-      fc.asyncProperty(scene, fc.scheduler(), async (given, s) => {
+      fc.property(scene, fc.scheduler(), async (given, s) => {
         const { lookup, asked, deps, runtime } = setUp(given, s);
         const steps: QueryStep[] = [];
         const ends: unknown[] = [];
@@ -213,7 +213,7 @@ describe('runLookup, in every interleaving', () => {
 
   it('rejects once with the reason when it is aborted at any moment', async () => {
     await fc.assert(
-      fc.asyncProperty(scene, fc.scheduler(), fc.nat(10), async (given, s, after) => {
+      fc.property(scene, fc.scheduler(), fc.nat(10), async (given, s, after) => {
         const { lookup, deps, runtime } = setUp(given, s);
         const scope = new AbortScope();
         const outcomes: unknown[] = [];

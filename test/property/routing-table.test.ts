@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bucketIndex, compareDistance } from '../../src/base/id/distance.js';
 import type { Key } from '../../src/base/id/key.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
@@ -50,8 +50,8 @@ interface Entry {
 }
 
 describe('RoutingTable, against a sorted list', () => {
-  it('holds the same nodes, at most k a bucket, and returns the same closest nodes in order', () => {
-    fc.assert(
+  it('holds the same nodes, at most k a bucket, and returns the same closest nodes in order', async () => {
+    await fc.assert(
       fc.property(
         fc.array(command, { minLength: 1, maxLength: 120 }),
         fc.integer({ min: 1, max: 6 }),

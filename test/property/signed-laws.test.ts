@@ -1,7 +1,7 @@
 // Signed contacts keep all laws among the successive versions of one owner, in any order of arrival.
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
 import { vectorClock } from '../../arbiters/vector-clock.js';
@@ -42,14 +42,14 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
     const { arbiter: m } = signed({ inner: inner() });
     const history = fc.array(step, { minLength: 1, maxLength: 8 }).map((steps) => historyOf(inner(), steps));
 
-    it('ends with the last version, whatever order they arrive in, and however often', () => {
+    it('ends with the last version, whatever order they arrive in, and however often', async () => {
       const heard = history.chain((versions) =>
         fc.tuple(
           fc.constant(versions),
           fc.shuffledSubarray([...versions, ...versions], { minLength: 2 * versions.length }),
         ),
       );
-      fc.assert(
+      await fc.assert(
         fc.property(heard, ([versions, arriving]) => {
           const standing = arriving.reduce<Contact | undefined>((stored, one) => m(stored, one), undefined);
           expect(standing).to.deep.equal(versions.at(-1));
@@ -58,11 +58,11 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
       );
     });
 
-    it('is commutative and associative among the versions of one history', () => {
+    it('is commutative and associative among the versions of one history', async () => {
       const three = history.chain((versions) =>
         fc.tuple(...[0, 1, 2].map(() => fc.constantFrom(...versions))),
       );
-      fc.assert(
+      await fc.assert(
         fc.property(three, ([a, b, c]) => {
           const [x, y, z] = [a, b, c] as [Contact, Contact, Contact];
           expect(m(x, y)).to.deep.equal(m(y, x));
@@ -72,7 +72,7 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
       );
     });
 
-    it('is commutative and associative among versions of processes that know nothing of each other', () => {
+    it('is commutative and associative among versions of processes that know nothing of each other', async () => {
       const version = fc.record({
         now: fc.nat(2),
         isWithdrawal: fc.boolean(),
@@ -88,7 +88,7 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
           isWithdrawal: isWithdrawal as boolean,
         });
       };
-      fc.assert(
+      await fc.assert(
         fc.property(three, (versions) => {
           const [x, y, z] = versions.map(made) as [Contact, Contact, Contact];
           const standing = m(m(x, y), z);
@@ -100,8 +100,8 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
       );
     });
 
-    it('admits a version unless it has seen a later one', () => {
-      fc.assert(
+    it('admits a version unless it has seen a later one', async () => {
+      await fc.assert(
         fc.property(history, fc.array(fc.nat(), { minLength: 1, maxLength: 8 }), (versions, order) => {
           const { arbiterAdmission } = signed({ inner: inner() });
           let known: Contact | undefined;
@@ -130,8 +130,8 @@ describe('signed', () => {
   const { arbiter, arbiterAdmission } = signed();
   const context = { now: 0, isWithdrawal: false, isAnnounced: true, isFromHost: false, from: undefined };
 
-  it('returns one of two unsigned contacts, and admits neither', () => {
-    fc.assert(
+  it('returns one of two unsigned contacts, and admits neither', async () => {
+    await fc.assert(
       fc.property(anyContact, anyContact, (a, b) => {
         const [x, y] = [a, { ...b, id: (a as Contact).id }].map(
           (each) => EncodedContact.from(each).contact,

@@ -104,7 +104,7 @@ describe('names.socket', () => {
     it(`sends no clear text to a secure scheme, with the options ${JSON.stringify(options)}`, async () => {
       const received: Buffer[] = [];
       const server = createServer((socket) =>
-        socket.once('data', (bytes) => received.push(bytes) && socket.end()),
+        socket.once('data', (bytes: Buffer) => received.push(bytes) && socket.end()),
       );
       servers.push(server);
       await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -1,6 +1,6 @@
 // What fast-check makes contacts, ids, keys and messages of.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type ContactId, contactIdOfBytes } from '../../src/base/id/contact-id.js';
 import { type Key, keyOfBytes } from '../../src/base/id/key.js';
 import { limits } from '../../src/base/limits.js';

@@ -29,7 +29,7 @@ async function bundle(source: string): Promise<string> {
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     conditions: ['disgover-source'],
     packages: 'external',
   });

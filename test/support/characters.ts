@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /**
  * Any Unicode scalar value, as a unit of `fc.string`. Its own units `binary` and `grapheme` first build a table of a

@@ -1,6 +1,6 @@
 // Arbitraries for the rows and tombstones that members of a cluster exchange.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Batch, Row } from '../../src/cluster/directory/batch.js';
 import { type RowState, unhealthy } from '../../src/cluster/directory/row-state.js';
 import type { Tombstone } from '../../src/cluster/directory/tombstones.js';

@@ -115,7 +115,7 @@ export async function start(
   child.stderr.on('data', note);
   const closed = once(child, 'close').catch(note);
   const stop = async () => {
-    // Right after a failed spawn, Node.js 20 would send the signal to the whole process group.
+    // A spawn that has failed has no process to end.
     if (child.pid !== undefined) child.kill('SIGKILL');
     await closed;
   };

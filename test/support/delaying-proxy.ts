@@ -30,7 +30,7 @@ export async function startDelayingProxy(target: number) {
       held = undefined;
       endIfLeft();
     }
-    client.on('data', (chunk) => {
+    client.on('data', (chunk: Buffer) => {
       if (!held && traps[0] && chunk.includes(traps[0].text)) {
         held = [];
         traps.shift()?.resolve({ deliver, hangUp: () => client.destroy() });
@@ -39,7 +39,7 @@ export async function startDelayingProxy(target: number) {
       else upstream.write(chunk);
     });
     client.on('end', endIfLeft).on('close', endIfLeft);
-    upstream.on('data', (chunk) => client.write(chunk)).on('close', () => client.destroy());
+    upstream.on('data', (chunk: Buffer) => client.write(chunk)).on('close', () => client.destroy());
   });
   const port = await freePort();
   await once(server.listen(port, '127.0.0.1'), 'listening');

@@ -41,7 +41,7 @@ export async function startMixed(
   const widest = kinds.reduce((best, kind) => (kind.length > best.length ? kind : best));
   const others = kinds.toSpliced(kinds.indexOf(widest), 1);
   const nodes: MixedNode[] = [];
-  for (let next: Kind | undefined = widest; next !== undefined; ) {
+  for (let next: Kind | undefined = widest; next !== undefined;) {
     const kind: Kind = next;
     const known = nodes.filter((other) => canDial(kind, other.kind));
     const seed = known[random(known.length)];

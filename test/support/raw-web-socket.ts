@@ -99,7 +99,7 @@ export class RawWebSocket {
     const look = () => {
       for (const wake of this.#waiting) wake();
     };
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       this.#bytes = Buffer.concat([this.#bytes, chunk]);
       look();
     });

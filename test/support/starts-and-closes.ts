@@ -28,4 +28,4 @@ await startAndClose(500); // compiles and caches, which alone takes two mebibyte
 const before = await heapUsed();
 await startAndClose(300);
 process.send?.((await heapUsed()) - before);
-process.disconnect();
+process.disconnect?.();

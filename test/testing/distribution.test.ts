@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkDistribution, type Distribution, samplerOf } from '../../src/testing/distribution.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { expectThrowsCode } from '../support/expect-code.js';
@@ -36,8 +36,8 @@ const any: fc.Arbitrary<Distribution> = fc.oneof(
 const edges = [0, 2 ** -53, 0.5, 1 - 2 ** -53];
 
 describe('samplerOf', () => {
-  it('draws milliseconds on the grid, and never NaN, for any random input', () => {
-    fc.assert(
+  it('draws milliseconds on the grid, and never NaN, for any random input', async () => {
+    await fc.assert(
       fc.property(any, fc.array(fc.constantFrom(...edges), { minLength: 2 }), (distribution, given) => {
         let at = 0;
         // Where a pair has no normal, as (½, ½), the next is taken: some other must come.

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { exp, ln } from '../../src/testing/exact-math.js';
 
 const frozen = {
@@ -11,10 +11,10 @@ const frozen = {
 const error = (a: number, b: number) => Math.abs(a - b) / Math.max(Math.abs(b), 2 ** -1022) / Number.EPSILON;
 
 describe('ln', () => {
-  it('is the natural logarithm, to a few units in the last place', () => {
+  it('is the natural logarithm, to a few units in the last place', async () => {
     const positive = fc.double({ min: 2 ** -1022, max: Number.MAX_VALUE, noNaN: true });
     const near1 = fc.double({ min: 0.5, max: 2, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(positive, near1), (value) => {
         const wanted = Math.log(value);
         // Near 1 what is left of a difference counts, not its share.
@@ -36,8 +36,8 @@ describe('ln', () => {
 });
 
 describe('exp', () => {
-  it('is the exponential, to a few units in the last place', () => {
-    fc.assert(
+  it('is the exponential, to a few units in the last place', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: -700, max: 700, noNaN: true }), (value) => {
         // The reduction loses what the value is long.
         expect(error(exp(value), Math.exp(value))).to.be.at.most(8 + Math.abs(value));

@@ -1,16 +1,16 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TimerHeap } from '../../src/testing/timer-heap.js';
 import { collectGarbage } from '../support/garbage.js';
 
 describe('TimerHeap', () => {
-  it('runs what a sorted list would run, whatever is cancelled between', () => {
+  it('runs what a sorted list would run, whatever is cancelled between', async () => {
     const push = fc.nat(20).map((at) => ({ type: 'push' as const, at }));
     const cancel = fc.nat(1_000).map((index) => ({ type: 'cancel' as const, index }));
     const take = fc.constant({ type: 'take' as const });
     const step = fc.oneof({ weight: 4, arbitrary: push }, { weight: 3, arbitrary: cancel }, take);
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 600, size: 'max' }), (steps) => {
         const heap = new TimerHeap();
         const timers: { cancel(): void }[] = [];

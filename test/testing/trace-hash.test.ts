@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TraceHash } from '../../src/testing/trace-hash.js';
 
 const hashOf = (...frames: readonly Uint8Array[]) => {
@@ -9,8 +9,8 @@ const hashOf = (...frames: readonly Uint8Array[]) => {
 };
 
 describe('TraceHash', () => {
-  it('is the same for the same bytes, and another when one of them is another', () => {
-    fc.assert(
+  it('is the same for the same bytes, and another when one of them is another', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 100 }),
         fc.nat(),

@@ -44,7 +44,7 @@ export class Outbox {
     // A length is not split over two blocks.
     if (this.#block.length - this.#used < LENGTH_BYTES) this.#addBlock();
     this.#used = this.#block.writeUInt32BE(frame.length, this.#used);
-    for (let at = 0; at < frame.length; ) {
+    for (let at = 0; at < frame.length;) {
       if (this.#used === this.#block.length) this.#addBlock();
       const piece = frame.subarray(at, at + this.#block.length - this.#used);
       this.#block.set(piece, this.#used);

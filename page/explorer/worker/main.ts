@@ -25,9 +25,7 @@ const calls = {
 
 export type Calls = typeof calls;
 export type Message =
-  | { readonly progress: number }
-  | { readonly result: unknown }
-  | { readonly error: string };
+  { readonly progress: number } | { readonly result: unknown } | { readonly error: string };
 
 const send = (message: Message) => postMessage(message);
 

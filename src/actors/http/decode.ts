@@ -11,13 +11,12 @@ const MAX_CODINGS = 5;
 const LENIENT = { finishFlush: zlib.constants.Z_SYNC_FLUSH };
 const ZLIB_METHOD_DEFLATE = 8;
 
-const DECODERS = new Map<string, (() => Duplex | typeof inflate) | undefined>([
+const DECODERS = new Map<string, () => Duplex | typeof inflate>([
   ['gzip', () => zlib.createGunzip(LENIENT)],
   ['x-gzip', () => zlib.createGunzip(LENIENT)],
   ['deflate', () => inflate],
   ['br', () => zlib.createBrotliDecompress({ finishFlush: zlib.constants.BROTLI_OPERATION_FLUSH })],
-  // Node.js 20 has none.
-  ['zstd', Reflect.get(zlib, 'createZstdDecompress')],
+  ['zstd', () => zlib.createZstdDecompress()],
 ]);
 
 /** A body with an unknown coding stays as it is. @throws DisgoverError `ERR_LINK_LOST`. */

@@ -71,7 +71,7 @@ export class Delivery {
     const { name, signal } = errand;
     const since = node.runtime.now();
     let unknownKeys = 0;
-    for (let attempts = 0; ; ) {
+    for (let attempts = 0; ;) {
       signal.throwIfAborted();
       const isLocal = errand.isLocal();
       if (isLocal && errand.serve) return errand.serve();

@@ -79,9 +79,7 @@ export async function fetchActor(
 function failureOf(stream: Readable, signal: AbortSignal | undefined): AbortSignal {
   const failure = new AbortController();
   stream.on('error', (error) => failure.abort(error));
-  if (signal === undefined) return failure.signal;
-  // On Node.js 20, `any` holds its sources weakly, so a garbage collection would cancel an `AbortSignal.timeout`.
-  return Object.assign(AbortSignal.any([signal, failure.signal]), { source: signal });
+  return signal === undefined ? failure.signal : AbortSignal.any([signal, failure.signal]);
 }
 
 function keyOf(owner: Contact, name: string): string {
@@ -122,7 +120,7 @@ function uploadOf(source: ReadableStream<Uint8Array>): { stream: Readable; body:
     if (isReading) return;
     isReading = true;
     try {
-      for (let wantsMore = true; wantsMore && !isComplete && !stream.destroyed; ) {
+      for (let wantsMore = true; wantsMore && !isComplete && !stream.destroyed;) {
         const { done, value } = await reader.read();
         isComplete = done;
         wantsMore = stream.push(done ? null : Buffer.from(value));

@@ -4,7 +4,6 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { microtask } from '../../base/microtask.js';
 import { AbortScope } from '../../base/runtime/abort.js';
-import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { ActorSpan } from '../spans.js';
 import { flushHeaders } from './body.js';
 import { addChosenName } from './called-actor.js';
@@ -40,7 +39,7 @@ export class Forwarding implements Errand<Accepted> {
   readonly signal = new AbortScope();
   readonly #incoming: Incoming;
   readonly #options: ForwardingOptions;
-  readonly #end = withResolvers<void>();
+  readonly #end = Promise.withResolvers<void>();
   #exchange: Exchange | undefined;
 
   constructor(incoming: Incoming, options: ForwardingOptions) {

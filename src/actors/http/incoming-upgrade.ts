@@ -1,8 +1,8 @@
 // An upgrade that the application has passed in.
 //
-// An upgrade may have a body, as when Java's HttpClient offers h2c with a POST. Node.js 26 parses that body, and passes
-// a stream for the bytes after it. Earlier versions leave the body in the socket. Either way, the upgrade is forwarded
-// only when its body has arrived, since nothing else may be sent before the actor has agreed to switch protocols.
+// An upgrade may have a body, as when Java's HttpClient offers h2c with a POST. Node.js parses that body, and passes
+// a stream for the bytes after it. The upgrade is forwarded only when its body has arrived, since nothing else may be sent
+// before the actor has agreed to switch protocols.
 
 import { type IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -12,7 +12,7 @@ import { DisgoverError } from '../../base/errors.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { Standing } from '../calls.js';
-import { Body, bufferOf, PREFETCHED_BYTES } from './body.js';
+import { type Body, bufferOf, PREFETCHED_BYTES } from './body.js';
 import { gateInput } from './gate-input.js';
 import { type Incoming, RequestParts } from './incoming.js';
 
@@ -20,7 +20,7 @@ import { type Incoming, RequestParts } from './incoming.js';
 const CLOSE_MS = 250;
 const BODY_POLL_MS = 10;
 
-/** On Node.js 26, the socket of an upgrade with a body is a plain stream, without the method of this name. */
+/** The socket of an upgrade with a body is a plain stream, without the method of this name. */
 export function destroySoon(socket: Duplex): void {
   if ('destroySoon' in socket) (socket as Socket).destroySoon();
   else socket.end(() => socket.destroy());
@@ -35,8 +35,6 @@ export class IncomingUpgrade extends RequestParts implements Incoming {
   refuse: ((incoming: Incoming) => void) | undefined;
   /** The bytes after the request that the server has already read. */
   readonly #firstBytes: Uint8Array;
-  /** Whether the server has left any body in the socket. */
-  readonly #isBodyRaw: boolean;
   readonly #runtime: Runtime;
   readonly #writtenBefore: number;
   #response: ServerResponse | undefined;
@@ -45,7 +43,6 @@ export class IncomingUpgrade extends RequestParts implements Incoming {
     super(request);
     this.socket = socket;
     this.#firstBytes = firstBytes;
-    this.#isBodyRaw = request.complete && request.readableLength === 0;
     this.#runtime = runtime;
     this.#writtenBefore = this.connection.bytesWritten;
     // The server has removed its listener. Without one, a reset would end the process.
@@ -94,8 +91,7 @@ export class IncomingUpgrade extends RequestParts implements Incoming {
   async awaitBody(body: Body, signal: Abortable): Promise<void> {
     body.prefetch();
     while (!body.isComplete && !signal.aborted) {
-      const isEndUnknown = this.#isBodyRaw && this.head.codings !== undefined;
-      if (isEndUnknown || body.bytes >= PREFETCHED_BYTES)
+      if (body.bytes >= PREFETCHED_BYTES)
         throw new DisgoverError(
           'BODY_TOO_LARGE',
           'the body of an upgrade must have a length of at most 1 MiB',
@@ -106,23 +102,13 @@ export class IncomingUpgrade extends RequestParts implements Incoming {
 
   /** The body, which must have arrived. It stays unread. */
   copyOfBody(): Buffer {
-    if (!this.#isBodyRaw) return Buffer.concat(bufferOf(this.request));
-    return Buffer.concat([this.#firstBytes, ...bufferOf(this.socket)], this.head.bodyBytes);
+    return Buffer.concat(bufferOf(this.request));
   }
 
   /** Passes on all that the client sends after its request. */
   pipeTo(remote: Socket): void {
-    const rawBytes = this.#isBodyRaw ? this.head.bodyBytes : 0;
     this.releaseBody();
-    if (rawBytes > this.#firstBytes.length) this.socket.read(rawBytes - this.#firstBytes.length);
-    remote.write(this.#firstBytes.subarray(rawBytes));
+    remote.write(this.#firstBytes);
     this.socket.pipe(remote);
-  }
-
-  protected override createBody(): Body {
-    if (!this.#isBodyRaw) return super.createBody();
-    const { socket, head } = this;
-    const isComplete = () => this.#firstBytes.length + socket.readableLength >= head.bodyBytes;
-    return new Body({ stream: socket, isComplete, pull: () => socket._read(0) });
   }
 }

@@ -59,7 +59,7 @@ export abstract class RequestParts {
   }
 
   get body(): Body | undefined {
-    if (this.head.bodyBytes > 0) this.#body ??= this.createBody();
+    if (this.head.bodyBytes > 0) this.#body ??= this.#createBody();
     return this.#body;
   }
 
@@ -67,7 +67,7 @@ export abstract class RequestParts {
     this.#body?.rewind();
   }
 
-  protected createBody(): Body {
+  #createBody(): Body {
     const { request, connection, head } = this;
     return new Body({
       stream: request,

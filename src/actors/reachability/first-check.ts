@@ -57,7 +57,7 @@ export class FirstCheck {
     if (!hasPeers()) this.#result = 'ready';
     let previous: 'failed' | 'no verdict' | undefined;
     let standingRounds = 0;
-    for (let roundsWhileReady = 0; this.#phase === 'running'; ) {
+    for (let roundsWhileReady = 0; this.#phase === 'running';) {
       const failures = await askRound(this.#deps);
       if (failures === 'reached') return;
       const outcome = failures >= (this.#result === 'ready' ? MIN_FAILURES : 1) ? 'failed' : 'no verdict';

@@ -48,7 +48,7 @@ export class SelfCheck {
     const { runtime, leaseMs, vetoedAt } = this.#deps;
     const since = runtime.now();
     this.#isRunning = true;
-    for (let failingMs = 0; ; ) {
+    for (let failingMs = 0; ;) {
       const startedAt = runtime.now();
       const rest = this.#sleep(this.#probeMs);
       const failures = await askRound(this.#deps);

@@ -16,7 +16,6 @@ import { whyOpen } from './gate.js';
 import { httpOptions } from './http-options.js';
 import { declaredOptions, flagOf, keyNames, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
-import { checkNodeVersion } from './node-version.js';
 import { ConfigurationError, type Place, textOfPlace } from './problem.js';
 import { type Environment, type Given, type ReadSettings, readSettings } from './settings.js';
 
@@ -31,14 +30,13 @@ export interface Configuration
 
 /**
  * `isRunning`: whether an agent with this configuration is running and holds the addresses.
- * @throws ConfigurationError with all problems; DisgoverError `ERR_NODE_TOO_OLD`, `ERR_PACKAGE_MISSING`.
+ * @throws ConfigurationError with all problems; DisgoverError `ERR_PACKAGE_MISSING`.
  */
 export async function configure(
   sources: Sources,
   { isRunning = false }: { readonly isRunning?: boolean | 'perhaps' } = {},
 ): Promise<Configuration> {
   const { environment, flags } = sources;
-  checkNodeVersion(process.versions.node);
   const { files, notes: ofFiles } = await readConfigFiles(sources);
   const read = readSettings({ files, environment, flags });
   const findings = new Findings(read.places, files.length === 0 ? flagOf : undefined, read.turnedOff);

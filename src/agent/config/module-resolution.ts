@@ -3,16 +3,37 @@
 // Invariant: in a module that a command loads, `disgover` is the running package, even if another copy lies beside that
 // module. A global install is on no module's search path, and the other copy may be left over from before an upgrade.
 
-import Module, { createRequire, type ResolveHook } from 'node:module';
+import Module, { createRequire, type ResolveHookSync } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { asImportedBy, manifestUrl, ownEntry, resolve } from './resolve-worker.js';
 
-/** What the types of Node.js 20 lack. */
-interface Loader {
-  registerHooks?(hooks: { readonly resolve: ResolveHook }): void;
-  _resolveFilename(specifier: string, ...others: unknown[]): string;
+const require = createRequire(import.meta.url);
+const manifestUrl: URL = pathToFileURL(require.resolve('disgover/package.json'));
+const entries: Record<string, { readonly default?: string }> = require('disgover/package.json').exports;
+
+const RESOLVE_FROM = 'disgover-resolve:';
+
+/** A specifier that resolves as `specifier` would in another module. `import.meta.resolve` needs a flag for that. */
+function asImportedBy(parentUrl: URL, specifier: string): string {
+  return RESOLVE_FROM + JSON.stringify([parentUrl, specifier]);
 }
+
+/** The URL of an entry of the running package, such as `disgover/plugin`. `undefined` for any other specifier. */
+function ownEntry(specifier: string): string | undefined {
+  const [name, ...subPath] = specifier.split('/');
+  const file = name === 'disgover' ? entries[['.', ...subPath].join('/')]?.default : undefined;
+  return file && new URL(file, manifestUrl).href;
+}
+
+const resolve: ResolveHookSync = (specifier, context, next) => {
+  const url = ownEntry(specifier);
+  if (url !== undefined) return { url, shortCircuit: true };
+  // Node.js then says that there is no such entry, instead of no such package.
+  if (specifier.startsWith('disgover/')) return next(specifier, { ...context, parentURL: manifestUrl.href });
+  if (!specifier.startsWith(RESOLVE_FROM)) return next(specifier, context);
+  const [parentURL, wanted] = JSON.parse(specifier.slice(RESOLVE_FROM.length));
+  return next(wanted, { ...context, parentURL });
+};
 
 /** The directory that has this package. After a global install, it has all global packages. */
 export const installFolder: string = dirname(dirname(fileURLToPath(manifestUrl)));
@@ -23,15 +44,8 @@ let isHooked = false;
 export function hookResolution(): void {
   if (isHooked) return;
   isHooked = true;
-  const loader = Module as unknown as Loader;
-  if (loader.registerHooks) return void loader.registerHooks({ resolve });
-  Module.register('./resolve-worker.js', import.meta.url);
-  // These older hooks do not see `require`.
-  const resolveFilename = loader._resolveFilename.bind(loader);
-  loader._resolveFilename = (specifier, ...others) => {
-    const url = ownEntry(specifier);
-    return url === undefined ? resolveFilename(specifier, ...others) : fileURLToPath(url);
-  };
+  // Bun has no such hooks.
+  Module.registerHooks?.({ resolve });
 }
 
 /**

@@ -157,7 +157,7 @@ export function targetOf(check: Check): Target | undefined {
 }
 
 export function httpTargetOf(given: string, base?: URL): Target | undefined {
-  const url = urlOf(given, base);
+  const url = URL.parse(given, base?.href);
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:') return undefined;
   const port = Number(url.port || (url.protocol === 'http:' ? 80 : 443));
   return { host: hostOf(url), port, url, label: url.origin };
@@ -219,21 +219,12 @@ function clashOf(check: Check, earlier: readonly Check[]): string | undefined {
 
 /** Reads `HOST:PORT`, followed by a text that matches `rest`. */
 function endpointOf(given: string, rest: RegExp): Target | undefined {
-  const url = urlOf(`tcp://${given}`);
-  if (url === undefined || !isPort(Number(url.port))) return undefined;
+  const url = URL.parse(`tcp://${given}`);
+  if (url === null || !isPort(Number(url.port))) return undefined;
   // A URL shortens an IPv6 address, and must change nothing else.
   const text = given.replace(/^\[[\da-f:.]+\]/i, url.hostname);
   const isExact = text.startsWith(url.host) && rest.test(text.slice(url.host.length));
   return isExact ? { host: hostOf(url), port: Number(url.port), url, label: url.host } : undefined;
-}
-
-/** Node.js 21 and 22.0 lack `URL.parse`. */
-function urlOf(text: string, base?: URL): URL | undefined {
-  try {
-    return new URL(text, base);
-  } catch {
-    return undefined;
-  }
 }
 
 function hostOf({ hostname }: URL): string {

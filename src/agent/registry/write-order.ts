@@ -2,7 +2,6 @@
 // waits for first probes. Timers and rivals do not wait for it: they use only the queue of `Records`.
 
 import { Queues } from '../../base/runtime/queues.js';
-import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { ContactId, Runtime, Timer } from '../../index.js';
 import type { Check } from './check.js';
 import type { Records } from './records.js';
@@ -55,7 +54,7 @@ export class WriteOrder {
     isFirstPut = false,
   ): Promise<Result> {
     const { runtime, records } = this.#deps;
-    const hurried = withResolvers();
+    const hurried = Promise.withResolvers<void>();
     let timer: Timer | undefined;
     const hurry = () => {
       timer ??= runtime.setTimer(PATIENCE_MS, hurried.resolve);

@@ -69,7 +69,7 @@ export class FileStore implements Store {
 
   *records(addresses?: Contact['transport']): Generator<readonly (StoredRecord | LegacyRecord)[]> {
     const transport = addresses === undefined ? null : canonicalJson(addresses);
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page = this.#statements.registrations.all({ transport, after }) as SavedRegistration[];
       yield page.map(recordOf);
       after = page.length === PAGE ? page.at(-1)?.[0] : undefined;

@@ -2,7 +2,6 @@
 
 import { DisgoverError } from '../errors.js';
 import { type Abortable, abortable } from './abort.js';
-import { withResolvers } from './with-resolvers.js';
 
 export class Semaphore {
   readonly #max: number;
@@ -37,7 +36,7 @@ export class Semaphore {
         'BUSY',
         `${this.#taken} ${this.#what} under way, ${this.#waiting.size} waiting`,
       );
-    const { promise: granted, resolve: grant } = withResolvers();
+    const { promise: granted, resolve: grant } = Promise.withResolvers<void>();
     this.#waiting.add(grant);
     try {
       await abortable(granted, signal);

@@ -66,7 +66,7 @@ function jsonError(text: string): JsonError {
   // The open brackets. Bounded by the length of the text.
   const open: string[] = [];
   let wanted: Wanted = 'value';
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     WHITE_SPACE.lastIndex = position;
     position += WHITE_SPACE.exec(text)?.[0].length ?? 0;
     TOKEN.lastIndex = position;

@@ -70,7 +70,7 @@ export function define(command: Command, context: Context): void {
 
 async function decisionsAfter(agent: AgentClient, after: number, call: Call): Promise<Decision[]> {
   const decisions: Decision[] = [];
-  for (let last = after; ; ) {
+  for (let last = after; ;) {
     const page = await agent.log({ ...call, after: last });
     decisions.push(...page);
     const end = page.at(-1);

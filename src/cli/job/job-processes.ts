@@ -58,7 +58,7 @@ export class JobProcesses {
   #membersAmong(all: readonly ProcessEntry[]): ProcessEntry[] {
     const members = new Map<number, ProcessEntry>();
     const sessions = new Set([this.#leader]);
-    for (let before = -1; before < members.size; ) {
+    for (let before = -1; before < members.size;) {
       before = members.size;
       for (const one of all) {
         if (!sessions.has(one.session) && !members.has(one.parent) && !this.#known.has(keyOf(one))) continue;

@@ -172,6 +172,9 @@ function usageFailure({ code, exitCode, message }: CommanderError): Failure {
   if (exitCode === 0) return { exitCode };
   if (code === 'commander.help')
     return { ...failure(exitCodes.usage, 'MISSING_ARGUMENT', 'a command'), isInHelp: true };
+  // Commander lists the excess arguments, which may be a secret or a URL with a password.
+  if (code === 'commander.excessArguments')
+    return failure(exitCodes.usage, 'BAD_OPTION', message.replace(/^error: (.*? but got \d+).*/s, '$1'));
   const fault = usageCodes[code] ?? 'BAD_OPTION';
   // Commander gives only prose: `error: unknown command 'fnd'\n(Did you mean find?)`.
   const [, word] = /'(.*)'/s.exec(message) ?? [];

@@ -5,7 +5,6 @@ import { ws } from '../../../transports/ws/index.js';
 import { networksOf } from '../../agent/config/transports.js';
 import type { FaultCode } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { parseAddress } from '../../dht/seed.js';
 import { Disgover, DisgoverError } from '../../index.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
@@ -64,7 +63,7 @@ export async function withTemporaryNode<Answer>(
   const seedErrors = new Map<string, FaultCode>();
   let sourceError: string | undefined;
   // This node never joins a cluster, so it would wait for its admission for ever.
-  const notAdmitted = withResolvers<never>();
+  const notAdmitted = Promise.withResolvers<never>();
   const logger = seedErrorLogger(
     ({ seed, code }) => seedErrors.set(JSON.stringify(seed), code),
     (source, message) => {

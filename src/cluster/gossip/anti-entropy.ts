@@ -298,7 +298,7 @@ export class AntiEntropy {
     let groups = list.hashes().length;
     let theirs: Uint32Array | undefined;
     let questions = [list.hashes(groups)];
-    for (let asked = 0; asked <= 4 * groups; ) {
+    for (let asked = 0; asked <= 4 * groups;) {
       const sizeBefore = list.size;
       const answers = await Promise.all(
         questions.map((hashes, i) =>
@@ -362,7 +362,7 @@ export class AntiEntropy {
 
   async #compareRows(contact: EncodedContact, count: Count): Promise<void> {
     const { directory } = this.#deps;
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const positions = directory.positions(after, POSITIONS);
       const isLast: boolean = positions.length < POSITIONS;
       const answer = await this.#ask(contact, { type: 'positions', after, isLast, positions }, count);

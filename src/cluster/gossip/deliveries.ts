@@ -93,7 +93,7 @@ export class Deliveries {
     if (this.#underWay.has(key)) return void this.#askedAgain.add(key);
     const deliverAll = async () => {
       // A request during a delivery is for the rows that were written after it began.
-      for (let after = number, isAsked = true; isAsked; ) {
+      for (let after = number, isAsked = true; isAsked;) {
         const upTo = this.#deps.directory.upTo(origin);
         const isDelivered = await this.#deliver(peer, origin, after);
         isAsked = this.#askedAgain.delete(key) && isDelivered;

@@ -84,7 +84,7 @@ export class TombstoneSync {
   async #fetchPages(member: EncodedContact, theirs: number | undefined): Promise<void> {
     const { tombstones } = this.#rules;
     let before: Cursor | undefined;
-    for (let count = 0; count < clusterLimits.rowTombstones && theirs !== tombstones.digest; ) {
+    for (let count = 0; count < clusterLimits.rowTombstones && theirs !== tombstones.digest;) {
       const question = itemBytes({ type: 'tombstoneGroups', hashes: tombstones.hashes, before });
       const answer = await this.#host.ask(member.contact, question, { timeoutMs: ANSWER_MS });
       const page = readItems(answer ?? new Uint8Array()).filter((item) => item.type === 'tombstone');

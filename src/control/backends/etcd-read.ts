@@ -29,7 +29,7 @@ async function readOnce(gateway: EtcdGateway, keys: EtcdKeys, prefix: string): P
   const entries: Entry[] = [];
   // 0 asks for the current revision.
   let revision = 0;
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const last = entries.at(-1);
     const from = last === undefined ? {} : { key: keys.encode(`${last.key}\0`) };
     const range = { ...keys.range(prefix), ...from, limit: PAGE_KEYS, revision: String(revision) };

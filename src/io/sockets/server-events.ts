@@ -61,7 +61,7 @@ export class ServerEvents {
   }
 
   /**
-   * Since Node.js 22.21 and 24.9, a server emits `upgrade` only if its `shouldUpgradeCallback` agrees. The application's
+   * An HTTP/1 server emits `upgrade` only if its `shouldUpgradeCallback` agrees. The application's
    * callback is asked only about other paths, even if it is assigned later.
    */
   #allowReservedUpgrades(server: Server & { shouldUpgradeCallback?: UpgradeDecision }): void {

@@ -217,7 +217,7 @@ export class Channel {
   }
 
   #append(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       this.#block ??= spareBlocks.pop() ?? new Uint8Array(PAYLOAD_BYTES);
       const count = Math.min(bytes.length - at, PAYLOAD_BYTES - this.#blockBytes);
       this.#block.set(count === bytes.length ? bytes : bytes.subarray(at, at + count), this.#blockBytes);

@@ -112,7 +112,7 @@ function overTcp(question: Question, server: Server, context: ExchangeContext): 
       socket.on('close', () =>
         reject(badAnswer(server, 'the connection closed in the middle of the response')),
       );
-      socket.on('data', (chunk) => {
+      socket.on('data', (chunk: Buffer) => {
         bytes = Buffer.concat([bytes, chunk]);
         if (bytes.length < LENGTH_BYTES || bytes.length < LENGTH_BYTES + bytes.readUInt16BE(0)) return;
         const answer = decoded(bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + bytes.readUInt16BE(0)), server);

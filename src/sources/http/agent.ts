@@ -5,10 +5,8 @@ import https, { Agent as TlsAgent } from 'node:https';
 import type { Socket } from 'node:net';
 import { connectAny } from '../../io/sockets/connect-any.js';
 
-/** Since Node 24, agents accept the proxy variables. */
-type ProxyOptions = AgentOptions & { readonly proxyEnv?: unknown };
-/** The types of Node 20 lack `options`. */
-type AgentWithOptions = Agent & { readonly options: ProxyOptions };
+/** The types of Node.js lack `options`. */
+type AgentWithOptions = Agent & { readonly options: AgentOptions };
 
 export interface AgentSettings {
   /** Requests with credentials never use a proxy over `http://`, because the proxy could read them. */
@@ -21,7 +19,7 @@ const keptAlive = { keepAlive: true, maxSockets: 1 };
 
 /**
  * Honours `NODE_USE_ENV_PROXY`, `--use-env-proxy`, `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` exactly as
- * `node:http` does. Node 20 ignores them all.
+ * `node:http` does.
  */
 export function agentFor({ protocol }: URL, { hasCredentials, isNear = false }: AgentSettings): Agent {
   const isTls = protocol === 'https:';
@@ -29,7 +27,7 @@ export function agentFor({ protocol }: URL, { hasCredentials, isNear = false }: 
   const { proxyEnv } = ((isTls ? https : http).globalAgent as AgentWithOptions).options;
   if (proxyEnv === undefined || isNear || (hasCredentials && !isTls))
     return dialAllAddresses(isTls ? new TlsAgent(keptAlive) : new Agent(keptAlive));
-  const options: ProxyOptions = { ...keptAlive, proxyEnv };
+  const options = { ...keptAlive, proxyEnv };
   return isTls ? new TlsAgent(options) : new Agent(options);
 }
 

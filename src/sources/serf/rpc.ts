@@ -6,12 +6,11 @@ import { endpoint } from '../../base/address/host.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, type FaultCode, quote, quoteThrown } from '../../base/errors.js';
 import { abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
-import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers.js';
 import { connectAny } from '../../io/sockets/connect-any.js';
 import { fieldOf, textOf } from './fields.js';
 import { decodeStream, type Encodable, encode } from './msgpack.js';
 
-interface Pending extends Resolvers<unknown> {
+interface Pending extends PromiseWithResolvers<unknown> {
   readonly hasBody: boolean;
 }
 
@@ -59,7 +58,7 @@ export class SerfRpc {
       new DisgoverError('SOURCE_UNREACHABLE', `${where}: ${why}`, { cause });
     const reason = () => unreachable(`no connection within ${TIMEOUT_MS} ms`);
     return withTimeout({ timers: runtime, ms: TIMEOUT_MS, signal, reason }, (scope) => {
-      const { promise, resolve, reject } = withResolvers<SerfRpc>();
+      const { promise, resolve, reject } = Promise.withResolvers<SerfRpc>();
       const giveUp = connectAny(host, (attempt) => connect({ ...attempt, port }), {
         onConnect: (socket) => resolve(new SerfRpc(socket, where, runtime)),
         onFailure: (cause) => reject(unreachable(reasonOf(cause ?? {}), cause)),
@@ -108,7 +107,7 @@ export class SerfRpc {
   async #ask(command: string, body: Encodable, hasBody: boolean): Promise<unknown> {
     if (this.#fault !== undefined) throw this.#fault;
     const seq = ++this.#seq;
-    const reply = withResolvers<unknown>();
+    const reply = Promise.withResolvers<unknown>();
     this.#pending.set(seq, { ...reply, hasBody });
     this.#socket.write(Buffer.concat([encode({ Command: command, Seq: seq }), encode(body)]));
     const timer = this.#runtime.setTimer(TIMEOUT_MS, () =>

@@ -77,7 +77,7 @@ export const lawOfSlices = (
     const decide = decideBy(arbiter);
     const whole: Contact = JSON.parse(a);
     const slices: Text[] = [];
-    for (let rest = whole; countOf(rest) > 0; ) {
+    for (let rest = whole; countOf(rest) > 0;) {
       const slice = abridged.arbiter(undefined, rest);
       // An element that fits into no slice is refused at registration.
       if (countOf(slice) === 0) return undefined;

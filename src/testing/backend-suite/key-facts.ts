@@ -106,7 +106,7 @@ export const keyFacts: Facts = {
     await one.commit({ puts: putsOf({ count: '0' }) });
     await Promise.all(
       backends.map(async (backend) => {
-        for (let made = 0; made < 15; ) {
+        for (let made = 0; made < 15;) {
           const value = (await backend.read('count')).entries[0]?.value ?? '';
           const puts = [{ key: 'count', value: String(Number(value) + 1) }];
           if ((await backend.commit({ when: [{ key: 'count', value }], puts })) !== undefined) made++;

@@ -2,7 +2,6 @@
 
 import { checkOptions } from '../../base/option-kinds.js';
 import { onAbort } from '../../base/runtime/abort.js';
-import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { MAX_RUN_MS } from '../check.js';
 import { VirtualRuntime } from '../virtual-runtime.js';
 import { startChurn } from './churn.js';
@@ -67,7 +66,7 @@ export async function runScenario(
     }
   };
   const nodes = new ScenarioNetwork(resolved, runtime, onEvent);
-  const { promise: failed, reject: fail } = withResolvers<never>();
+  const { promise: failed, reject: fail } = Promise.withResolvers<never>();
   // The signal must also end a run that has no events, or an action that never ends.
   const stopListening = onAbort(signal, () => fail(signal?.reason));
   try {

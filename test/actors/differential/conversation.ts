@@ -53,7 +53,7 @@ const SMALL_SIZES = SIZES.filter((bytes) => bytes < 20_000);
 /** With large bodies, these plots have no certain outcome even without a second host. */
 const SMALL = {
   'refuses the rest': 'the reset of the connection can overtake the response',
-  upgrades: 'Node.js 26 may never resume the socket',
+  upgrades: 'Node.js may never resume the socket',
 };
 const ORDINARY = ['reads a stream', 'reads a stream', 'reads a Request', 'ignores the body'] as const;
 const LAST = [

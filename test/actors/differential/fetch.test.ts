@@ -38,7 +38,7 @@ const BODIES: [what: string, coding: string, body: Buffer][] = [
   ['a body', 'deflate', zlib.deflateSync(plain)],
   ['a body without a zlib header', 'deflate', zlib.deflateRawSync(plain)],
   ['a body', 'br', zlib.brotliCompressSync(plain)],
-  ['a body', 'zstd', Reflect.get(zlib, 'zstdCompressSync')?.(plain) ?? plain],
+  ['a body', 'zstd', zlib.zstdCompressSync(plain)],
   ['a body', 'gzip, br', zlib.brotliCompressSync(gzipped)],
   ['a body', 'deflate,deflate', zlib.deflateSync(zlib.deflateSync(plain))],
   ['a body', 'identity', plain],

@@ -8,7 +8,6 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Actors } from '../../../src/actors/index.js';
-import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import type { Disgover } from '../../../src/index.js';
 import { chooser } from '../../support/choose.js';
 import { StallFreeRuntime } from '../../support/stall-free-runtime.js';
@@ -30,8 +29,8 @@ export interface Difference {
 /** One turn as it is being played. */
 interface Scene {
   readonly turn: Turn;
-  readonly begun: ReturnType<typeof withResolvers<void>>;
-  readonly answered: ReturnType<typeof withResolvers<void>>;
+  readonly begun: ReturnType<typeof Promise.withResolvers<void>>;
+  readonly answered: ReturnType<typeof Promise.withResolvers<void>>;
   readonly seen: Promise<unknown>[];
 }
 
@@ -116,7 +115,12 @@ class Stage {
   async hold(conversation: Conversation, way: string, { url }: Host): Promise<unknown> {
     const pathOf = (turn: number) => `/${conversation.seed}/${way}/${turn}`;
     const scenes = conversation.turns.map(
-      (turn): Scene => ({ turn, begun: withResolvers(), answered: withResolvers(), seen: [] }),
+      (turn): Scene => ({
+        turn,
+        begun: Promise.withResolvers<void>(),
+        answered: Promise.withResolvers<void>(),
+        seen: [],
+      }),
     );
     for (const [i, scene] of scenes.entries()) this.#scenes.set(pathOf(i), scene);
     const socket = await connectTo(url);

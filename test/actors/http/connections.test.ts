@@ -4,7 +4,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
 import { Connections, PERIOD_MS } from '../../../src/actors/http/connections.js';
 import { AbortScope } from '../../../src/base/runtime/abort.js';
-import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { ActorHosts, post } from '../../support/actor-hosts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { until } from '../../support/until.js';
@@ -92,7 +91,7 @@ describe('the connections to a host', () => {
     const hosts = new ActorHosts();
     try {
       const [, front] = await hosts.ownerAndFront();
-      const all = withResolvers<void>();
+      const all = Promise.withResolvers<void>();
       hosts.handle = async (_request, response) => {
         if (hosts.seen.length === 60) all.resolve();
         return response.end(await all.promise);

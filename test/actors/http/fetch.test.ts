@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { expect } from 'chai';
-import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { type ActorHost, ActorHosts, post } from '../../support/actor-hosts.js';
 import { expectCode } from '../../support/expect-code.js';
 
@@ -46,7 +45,7 @@ describe('`fetch` of an actor', () => {
   });
 
   it('streams a body, also to an actor that moves meanwhile', async () => {
-    const arrived = withResolvers<unknown>();
+    const arrived = Promise.withResolvers<unknown>();
     const [owner, front] = await hosts.ownerAndFront({ deactivate: () => arrived.promise });
     owner.server.once('request', arrived.resolve);
     void owner.rooms.drain();

@@ -6,7 +6,6 @@ import type { AddressInfo } from 'node:net';
 import { buffer, json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { actors } from '../../../src/actors/index.js';
-import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { type ActorHost, ActorHosts, connectTo, join, post } from '../../support/actor-hosts.js';
 
 describe('a host that forwards', () => {
@@ -127,7 +126,7 @@ describe('a host that forwards', () => {
     });
     try {
       await once(sidecar.listen(0, '127.0.0.1'), 'listening');
-      const arrived = withResolvers<unknown>();
+      const arrived = Promise.withResolvers<unknown>();
       const options = { url: `http://127.0.0.1:${(sidecar.address() as AddressInfo).port}` };
       const rooms = actors(node, {
         prefix: 'room/',

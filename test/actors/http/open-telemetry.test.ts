@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, Server } from 'node:http';
 import { propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
-import type { ReadableSpan } from '@opentelemetry/sdk-trace-node';
+import type { ReadableSpan } from '@opentelemetry/sdk-trace';
 import { expect } from 'chai';
 import { ActorHosts, firstSegmentOf, join, post } from '../../support/actor-hosts.js';
 import { startTracing } from '../../support/open-telemetry.js';

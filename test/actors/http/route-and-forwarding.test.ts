@@ -5,7 +5,6 @@ import { createServer as createSecureServer } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { type ActorHost, ActorHosts, connectTo, post } from '../../support/actor-hosts.js';
 import { pair, pem } from '../../support/certificates.js';
 import { freePort } from '../../support/free-port.js';
@@ -60,7 +59,7 @@ describe('actors over HTTP', () => {
 
     it('streams in both directions, and ends at the actor when the client leaves', async () => {
       const [, front] = await hosts.ownerAndFront();
-      const closed = withResolvers();
+      const closed = Promise.withResolvers<void>();
       hosts.handle = async (request, response) =>
         request.pipe(response).on('close', closed.resolve).flushHeaders();
       const outgoing = request(`${front.url}/a`, { method: 'POST' });
@@ -80,7 +79,7 @@ describe('actors over HTTP', () => {
         ['a third host', 0],
       ] as const)
         it(`with ${bytes} bytes, whose actor stops meanwhile, is served once, at ${where}`, async () => {
-          const arrived = withResolvers<unknown>();
+          const arrived = Promise.withResolvers<unknown>();
           const [owner, front] = await hosts.ownerAndFront(
             { deactivate: () => arrived.promise },
             { maxActors },
@@ -255,7 +254,7 @@ describe('actors over HTTP', () => {
 
     describe('whose actor responds before it reads the body', () => {
       async function beginUpload(host: ActorHost, bytes: number) {
-        const read = withResolvers<unknown>();
+        const read = Promise.withResolvers<unknown>();
         hosts.handle = async (request, response) => {
           response.writeHead(202).end();
           read.resolve(await buffer(request).then(({ length }) => length, String));

@@ -4,7 +4,6 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { WebSocket, WebSocketServer } from 'ws';
-import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { ActorHosts, firstSegmentOf, post } from '../../support/actor-hosts.js';
 import { until } from '../../support/until.js';
 
@@ -20,7 +19,7 @@ describe('a stopping actor over HTTP', () => {
   for (const bytes of [1, 200_000])
     it(`takes the request of ${bytes} bytes that its long poll waits for`, async () => {
       const [owner, front] = await hosts.ownerAndFront(patient, patient);
-      const message = withResolvers<string>();
+      const message = Promise.withResolvers<string>();
       hosts.handle = async (request, response) => {
         if (request.url === '/a/say') message.resolve(await text(request));
         response.end(await message.promise);

@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { expect } from 'chai';
 import { WebSocket } from 'ws';
-import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { ActorHosts, join, post } from '../../support/actor-hosts.js';
 import { until } from '../../support/until.js';
 
@@ -15,7 +14,7 @@ describe('upgrades to actors', () => {
 
   describe('an upgrade that waits for its actor', () => {
     it('gets 503 when the host that forwards it has drained and closes its server', async () => {
-      const [begun, activated] = [withResolvers(), withResolvers<number>()];
+      const [begun, activated] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()];
       const activate = () => {
         begun.resolve();
         return activated.promise;
@@ -33,7 +32,7 @@ describe('upgrades to actors', () => {
     });
 
     it('does not reach it if the client has left', async () => {
-      const activated = withResolvers<number>();
+      const activated = Promise.withResolvers<number>();
       const { server, url, rooms } = await hosts.start({ activate: () => activated.promise });
       const client = new WebSocket(`${url}/a`).on('error', () => {});
       const [request, socket, head] = await once(server.removeAllListeners('upgrade'), 'upgrade');

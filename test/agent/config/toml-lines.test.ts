@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse, stringify } from 'smol-toml';
 import { linesOfToml } from '../../../src/agent/config/toml-lines.js';
 import { character } from '../../support/characters.js';
@@ -49,8 +49,8 @@ token_file = 2026-12-24 10:00:00`;
     });
   });
 
-  it('finds the line of each key in random TOML', () => {
-    fc.assert(
+  it('finds the line of each key in random TOML', async () => {
+    await fc.assert(
       fc.property(value.table, (table) => {
         const toml = stringify(table);
         const lines = toml.split('\n');

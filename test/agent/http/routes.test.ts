@@ -146,7 +146,7 @@ describe('/v1/contacts/ID', () => {
   it('lists all contacts, a page at a time', async () => {
     for (let i = 0; i < 5; i++) await ask(agent, 'POST /v1/contacts', { name: `printer-${i}`, data: i % 2 });
     const ids: string[] = [];
-    for (let cursor = ''; cursor !== 'null'; ) {
+    for (let cursor = ''; cursor !== 'null';) {
       const query = cursor === '' ? '' : `&cursor=${cursor}`;
       const { contacts, next } = (await ask(agent, `GET /v1/contacts?limit=2&where=data=0${query}`)).body;
       ids.push(...contacts.map(({ id }: { id: string }) => id));

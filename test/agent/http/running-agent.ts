@@ -89,7 +89,7 @@ export function send(
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     const socket = connect({ host: hostname, port: Number(port) });
-    socket.on('data', (chunk) => chunks.push(chunk));
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.once('end', () => resolve(replyOf(Buffer.concat(chunks).toString())));
     socket.once('error', reject);
     socket.write(lines.join('\r\n'));

@@ -127,7 +127,7 @@ describe('a deleted name', () => {
   );
 });
 
-describe('a deleted name', () => {
+describe('a name that is deleted during a partition', () => {
   it(
     'does not come back from an agent that has registered it earlier, unheard',
     story(async ({ world, a, b, c, sleep, agreed }) => {

@@ -123,7 +123,7 @@ describe('the record of a registration', () => {
     });
   });
 
-  describe('in maintenance', () => {
+  describe('with a lease, in maintenance', () => {
     it('ends seven days after its lease', () => {
       const before = recordOf(put({ ttl: 30 }), { type: 'maintenance', maintenance: backup });
       const { record, leaseMs } = after(30, before, { type: 'lease end', expiresAt: START + 30_000 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { base64Of, bytesOfBase64 } from '../../../src/base/id/base64.js';
 
 describe('base64', () => {
@@ -8,8 +8,8 @@ describe('base64', () => {
     expect(spelled).to.deep.equal(['Zg==', 'Zm8=', 'Zm9v', 'Zm9vYg==', 'Zm9vYmE=', 'Zm9vYmFy']);
   });
 
-  it('decodes to plain bytes with their own memory', () => {
-    fc.assert(
+  it('decodes to plain bytes with their own memory', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         const text = base64Of(bytes);
         const back = bytesOfBase64(text);

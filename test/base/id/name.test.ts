@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { looksLikeName, nameOf } from '../../../src/base/id/name.js';
 import { contactIdOfBytes, idOf, parseContactId } from '../../../src/index.js';
 import { contactId } from '../../support/arbitraries.js';
@@ -29,11 +29,11 @@ describe('nameOf', () => {
       expect(nameOf(contactIdOfBytes(bytes))).to.equal(undefined);
     });
 
-  it('gives only a name that leads to the same id', () => {
+  it('gives only a name that leads to the same id', async () => {
     const ofText = fc
       .string({ unit: character, minLength: 1, maxLength: 8 })
       .map((text) => contactIdOfBytes(Buffer.from(text)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(contactId, ofText), (id) => {
         const name = nameOf(id);
         if (name !== undefined) expect(idOf(name)).to.equal(id);

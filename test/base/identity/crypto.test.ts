@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Point } from '@noble/ed25519';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as browser from '../../../src/base/platform/crypto.browser.js';
 import * as node from '../../../src/base/platform/crypto.js';
 import { sized } from '../../support/size.js';
@@ -249,8 +249,8 @@ describe('the Node and browser versions of crypto', () => {
   const bytes = fc.uint8Array({ maxLength: 200 });
   const seed = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
-  it('make the same keys, signatures, secrets and hashes', () => {
-    fc.assert(
+  it('make the same keys, signatures, secrets and hashes', async () => {
+    await fc.assert(
       fc.property(seed, seed, bytes, (a, b, text) => {
         const signatureOf = (twin: typeof node) => hexOf(twin.signBytes(twin.signingKeyOf(a), text));
         const secretOf = (twin: typeof node) =>
@@ -264,9 +264,9 @@ describe('the Node and browser versions of crypto', () => {
     );
   });
 
-  it('give the same verdict on any bytes as key and signature', () => {
+  it('give the same verdict on any bytes as key and signature', async () => {
     const short = fc.uint8Array({ minLength: 64, maxLength: 64 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(seed, fc.constantFrom(...smallOrder.map(bytesOfHex))),
         short,

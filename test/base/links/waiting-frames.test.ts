@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WaitingFrames } from '../../../src/base/links/waiting-frames.js';
 
 describe('WaitingFrames', () => {
-  it('gives back what was added, in order, however adding and taking alternate', () => {
+  it('gives back what was added, in order, however adding and taking alternate', async () => {
     const frame = fc.uint8Array({ maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(frame, fc.constant('take' as const)), { maxLength: 200 }), (steps) => {
         const waiting = new WaitingFrames();
         const expected: Uint8Array[] = [];

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Runtime } from '../../../src/base/contracts/runtime.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
@@ -176,7 +176,7 @@ describe('Alarms', () => {
 
   it('ring exactly those that were not cancelled, each in its time', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.record({ ms: fc.nat(300), cancelAt: fc.option(fc.nat(300)) }), { maxLength: 30 }),
         async (plan) => {
           const { runtime, alarms, start } = setUp();

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LatestMap } from '../../../src/base/runtime/latest-map.js';
 
 describe('LatestMap', () => {
-  it('keeps the latest entries in order, and returns what it drops, after any changes', () => {
+  it('keeps the latest entries in order, and returns what it drops, after any changes', async () => {
     const change = fc.tuple(fc.constantFrom('set', 'set', 'set', 'set', 'delete', 'clear'), fc.nat(8));
     const property = fc.property(
       fc.integer({ min: 1, max: 4 }),
@@ -21,6 +21,6 @@ describe('LatestMap', () => {
         }
       },
     );
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 });

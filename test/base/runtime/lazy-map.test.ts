@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LazyMap } from '../../../src/base/runtime/lazy-map.js';
 
 describe('LazyMap', () => {
-  it('holds what a Map holds, in the same order, whatever is done to both', () => {
+  it('holds what a Map holds, in the same order, whatever is done to both', async () => {
     const key = fc.integer({ min: 0, max: 3 });
     const deeds = fc.array(
       fc.oneof(
@@ -12,7 +12,7 @@ describe('LazyMap', () => {
         fc.record({ what: fc.constant('clear' as const), key }),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(deeds, (all) => {
         const [lazy, map] = [new LazyMap<number, string>(), new Map<number, string>()];
         for (const [i, { what, key }] of all.entries()) {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { ContactInterner, contactIn } from '../../../src/base/wire/contact-interner.js';
@@ -45,9 +45,9 @@ describe('contactIn', () => {
     expect(met.equals(contact)).to.equal(true);
   });
 
-  it('returns the contact at the given offset, independent of earlier ones', () => {
+  it('returns the contact at the given offset, independent of earlier ones', async () => {
     const arbitrary = fc.array(fc.record({ id: fc.nat(50), data: fc.nat(3) }), { maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, (plan) => {
         for (const { id, data } of plan) {
           const contact = contactOf(`any ${id}`, data);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { encode } from '../../../src/base/wire/encode.js';
@@ -9,9 +9,9 @@ import { contactOfLength, encodedOf } from '../../support/contacts.js';
 const small = encodedOf('small');
 
 describe('framesOf', () => {
-  it('keeps every contact, in order, in frames that are within all limits', () => {
+  it('keeps every contact, in order, in frames that are within all limits', async () => {
     const lengths = fc.array(fc.integer({ min: 30, max: limits.contactBytes }), { maxLength: 80 });
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, (all) => {
         const contacts = all.map((length) => EncodedContact.from(contactOfLength(length)));
         const frames = [...framesOf(contacts)];

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { copyOf, keptCopyOf } from '../../../src/base/wire/slab.js';
 
 describe('copyOf', () => {
-  it('makes copies that neither the source nor later copies overwrite', () => {
-    fc.assert(
+  it('makes copies that neither the source nor later copies overwrite', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 60 }), (strings) => {
         const copies = strings.map((bytes) => copyOf(bytes));
         const wanted = strings.map((bytes) => [...bytes]);

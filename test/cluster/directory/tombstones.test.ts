@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import {
   type Cursor,
@@ -44,13 +44,13 @@ const many = (length: number) =>
   );
 
 describe('tombstones of rows', () => {
-  it('are the same, with the same digest, in any order of arrival', () => {
+  it('are the same, with the same digest, in any order of arrival', async () => {
     const id = fc.constantFrom('a', 'b', 'c').map(idOf);
     const one = fc.record({ id, origin: id, stamp: fc.nat(3), at: fc.integer({ min: NOW - 2, max: NOW }) });
     const orders = fc
       .array(one, { maxLength: 30, size: 'max' })
       .chain((all) => fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })));
-    fc.assert(
+    await fc.assert(
       fc.property(orders, ([first, second]) => {
         const [a, b] = [setOf(first).set, setOf([...second, ...second]).set];
         expect(allOf(a)).to.deep.equal(allOf(b));

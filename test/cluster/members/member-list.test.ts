@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Member, MemberList } from '../../../src/cluster/members/member-list.js';
 import type { MemberUpdate } from '../../../src/cluster/members/member-update.js';
 import type { MemberState } from '../../../src/cluster/members/state.js';
@@ -81,14 +81,14 @@ describe('MemberList', () => {
     expect(list.hashes(2)).to.deep.equal(setUp(last).list.hashes(2));
   });
 
-  it('equals another list after a comparison, whichever updates each has missed', () => {
+  it('equals another list after a comparison, whichever updates each has missed', async () => {
     const update = fc.record({
       name: fc.integer({ min: 0, max: 60 }).map((number) => `member-${number}`),
       state: fc.constantFrom<MemberState>('alive', 'suspect', 'dead', 'left'),
       incarnation: fc.integer({ min: 1, max: 3 }),
       isHeard: fc.tuple(fc.boolean(), fc.boolean()),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(update, { maxLength: 80 }), (said) => {
         const heardBy = (which: 0 | 1) =>
           said

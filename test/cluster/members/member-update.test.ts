@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { joined, type MemberUpdate, updateBytes } from '../../../src/cluster/members/member-update.js';
 import type { MemberState } from '../../../src/cluster/members/state.js';
 import { memberContact, updateOn } from '../../support/members.js';
@@ -49,11 +49,11 @@ describe('joined', () => {
     expect(joined(by('a', 'b'), by('c', 'd')).suspectedBy).to.have.length(3);
   });
 
-  it('returns the known update if the other one adds nothing', () => {
-    fc.assert(fc.property(anyUpdate, (update) => joined(update, { ...update }) === update));
+  it('returns the known update if the other one adds nothing', async () => {
+    await fc.assert(fc.property(anyUpdate, (update) => joined(update, { ...update }) === update));
   });
 
-  it('is commutative and idempotent', () => {
+  it('is commutative and idempotent', async () => {
     const heard = fc
       .array(anyUpdate, { minLength: 1, maxLength: 6 })
       .chain((updates) =>
@@ -62,7 +62,7 @@ describe('joined', () => {
           fc.shuffledSubarray([...updates, ...updates], { minLength: 2 * updates.length }),
         ),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(heard, ([updates, mixed]) => {
         expect(shown(mixed.reduce(joined))).to.deep.equal(shown(updates.reduce(joined)));
       }),

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Decision, LogEntry } from '../../../src/control/log/entry.js';
 import { type ControlState, isNeeded, StateMachine } from '../../../src/control/log/state.js';
 import { idOf } from '../../support/ids.js';
@@ -106,8 +106,8 @@ describe('the fold of a log', () => {
     expect(times).to.deep.equal([50_000, 50_001, 50_001, 50_002]);
   });
 
-  it('is the same whether it is made at once or in two parts', () => {
-    fc.assert(
+  it('is the same whether it is made at once or in two parts', async () => {
+    await fc.assert(
       fc.property(log, fc.nat(30), (entries, cut) => {
         const state = stateOf(entries.slice(0, cut));
         for (const entry of entries.slice(cut)) state.add(entry);
@@ -116,8 +116,8 @@ describe('the fold of a log', () => {
     );
   });
 
-  it('is the same after each step of a compaction, and with later entries', () => {
-    fc.assert(
+  it('is the same after each step of a compaction, and with later entries', async () => {
+    await fc.assert(
       fc.property(log, fc.nat(30), fc.nat(30), (entries, length, keep) => {
         const known = entries.slice(0, Math.max(1, length));
         const later = entries.slice(known.length);
@@ -132,8 +132,8 @@ describe('the fold of a log', () => {
     );
   });
 
-  it('needs no more entries than members, and those of the cluster, the leader and the last change', () => {
-    fc.assert(
+  it('needs no more entries than members, and those of the cluster, the leader and the last change', async () => {
+    await fc.assert(
       fc.property(log, (entries) => {
         const state = stateOf(entries);
         const needed = entries.filter((entry) => isNeeded(entry, state));

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { arrange, type Order } from '../../../src/control/orders/arrange.js';
 import { defaultSizes } from '../../../src/control/orders/order-sizes.js';
 
@@ -72,7 +72,7 @@ describe('arrange', () => {
     expect(blue?.members).to.deep.equal([1, 2, 9]);
   });
 
-  it('assigns each member and shard once, keeps orders balanced, and moves the minimum, under any churn', () => {
+  it('assigns each member and shard once, keeps orders balanced, and moves the minimum, under any churn', async () => {
     const sizes = fc.record({
       size: fc.integer({ min: 1, max: 5 }),
       most: fc.integer({ min: 1, max: 20 }),
@@ -81,7 +81,7 @@ describe('arrange', () => {
     const steps = fc.array(fc.uniqueArray(fc.integer({ min: 1, max: 80 }), { minLength: 1 }), {
       minLength: 1,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, steps, (given, groups) => {
         let orders: Orders = [];
         for (const members of groups) {

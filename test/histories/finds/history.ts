@@ -24,13 +24,7 @@ const changes = {
 const recentSteps = { claim: 8, watch: 4, toggle: 1, 'update copies': 1, none: 14 };
 
 export type Operation =
-  | keyof typeof operations
-  | 'crowd'
-  | 'fill'
-  | 'cover'
-  | 'toggle'
-  | 'update copies'
-  | 'report nodes';
+  keyof typeof operations | 'crowd' | 'fill' | 'cover' | 'toggle' | 'update copies' | 'report nodes';
 export type DirectoryOperation = 'claim' | 'watch';
 export type Fault =
   | keyof typeof changes

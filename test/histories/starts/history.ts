@@ -5,12 +5,7 @@ import { type History, numbered } from '../history.js';
 
 /** Each step starts one agent. */
 export type Start =
-  | 'start'
-  | 'wrong secret'
-  | 'blocked port'
-  | 'failing source'
-  | 'mistyped seed'
-  | 'missing seed file';
+  'start' | 'wrong secret' | 'blocked port' | 'failing source' | 'mistyped seed' | 'missing seed file';
 
 export interface StartHistory extends History<Start> {
   /** The agents that run before the first step. They come last among the seeds. */

@@ -56,7 +56,7 @@ export class EarlyByteProxy {
   #relay(client: Socket): void {
     this.#clients.set(client.remotePort, client);
     const server = connect({ host: '127.0.0.1', port: this.target, noDelay: true });
-    server.on('data', (bytes) => client.write(bytes.subarray(this.#ahead.delete(client) ? 1 : 0)));
+    server.on('data', (bytes: Buffer) => client.write(bytes.subarray(this.#ahead.delete(client) ? 1 : 0)));
     server.on('error', () => {}).on('close', () => client.end());
     client.on('error', () => {}).on('close', () => server.destroy());
     client.pipe(server);

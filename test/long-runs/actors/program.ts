@@ -41,7 +41,7 @@ const nameOf = ({ url = '' }: IncomingMessage) => url.slice(1);
 
 /** What an application does for each POST. */
 function work(): void {
-  for (const until = performance.now() + handlerMs; performance.now() < until; );
+  for (const until = performance.now() + handlerMs; performance.now() < until;);
 }
 
 async function listen(): Promise<string> {

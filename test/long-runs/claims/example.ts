@@ -44,7 +44,7 @@ export async function example({ actors, kills, seed }: Parameters): Promise<Figu
   const call = async (actor: number) => {
     const startedAt = performance.now();
     const signal = AbortSignal.timeout(GIVE_UP_MS);
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       const [host, sentAt] = [anyHost(), performance.now()];
       const response = await fetch(`${host.url}/cart-${actor}/apples`, { signal }).catch(() => undefined);
       const answer = await response?.text().catch(() => undefined);

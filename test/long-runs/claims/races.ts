@@ -55,8 +55,7 @@ export async function races({ races: total, nodes: most, seed }: Parameters): Pr
         };
         const some = Array.from({ length: BATCH }, async (_, j) => {
           const hosts = new Set<Disgover>();
-          for (const count = Math.min(2 + (j % 7), staying.length); hosts.size < count; )
-            hosts.add(pick()[1]);
+          for (const count = Math.min(2 + (j % 7), staying.length); hosts.size < count;) hosts.add(pick()[1]);
           await nodes.runtime.sleep(nodes.runtime.integer(300));
           await race(`cart-${batch}-${j}`, [...hosts], pick()[1]);
         });

@@ -86,7 +86,7 @@ export class Controllers {
   async settle(): Promise<Awaited<ReturnType<Calls['all']>>> {
     this.#end.abort();
     await Promise.all(this.#clients);
-    for (const until = performance.now() + 60_000; ; ) {
+    for (const until = performance.now() + 60_000; ;) {
       try {
         return await this.#at(await this.leader()).call('all');
       } catch (fault) {

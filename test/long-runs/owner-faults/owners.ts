@@ -82,7 +82,7 @@ async function play(given: Parameters, hosts: Hosts): Promise<Step[]> {
 
 /** Waits until all hosts are ready and all names are owned. Resolves to the host of each name. */
 async function ownersOnceRecovered(hosts: Hosts, cause: string): Promise<string[]> {
-  for (const endAt = machineTime() + RECOVERY_MS; machineTime() < endAt; ) {
+  for (const endAt = machineTime() + RECOVERY_MS; machineTime() < endAt;) {
     await sleep(POLL_MS);
     const owners = new Map<string, string>();
     for (const host of ADDRESSES)

@@ -113,7 +113,7 @@ export function scaling(given: Parameters, folder: string) {
     }
 
     return pods.run(async () => {
-      for (const endAt = machineTime() + 1_000 * (given.seconds ?? 1); machineTime() < endAt; )
+      for (const endAt = machineTime() + 1_000 * (given.seconds ?? 1); machineTime() < endAt;)
         for (const [name, kind] of Object.entries(kinds)) await play(name, () => kind.play(pods, choose));
       await hosts.replace(pods.hostAddresses);
       await hosts.untilReady(pods.hostAddresses);

@@ -55,7 +55,7 @@ export function writes(driver: 'pg' | 'ioredis', given: Parameters, folder: stri
       WRITE_MS,
     );
     try {
-      for (const endAt = machineTime() + 1_000 * (given.seconds ?? 100); machineTime() < endAt; )
+      for (const endAt = machineTime() + 1_000 * (given.seconds ?? 100); machineTime() < endAt;)
         for (const [kind, fault] of Object.entries(faults)) {
           await play(fault);
           played.push(kind);

@@ -74,7 +74,7 @@ function storyOf(fleet: Fleet, { hosts, kills, cut }: Parameters): Record<string
       await recover();
     },
     async replace() {
-      for (const old = fleet.some(hosts); old.length > 0; ) {
+      for (const old = fleet.some(hosts); old.length > 0;) {
         const wave = old.splice(0, Math.ceil(hosts / WAVES));
         const heirs = await fleet.add(wave.length);
         await fleet.close(wave);

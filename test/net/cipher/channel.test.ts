@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Refusal } from '../../../src/base/errors.js';
 import { bytesOfU32, joinBytes } from '../../../src/base/id/bytes.js';
 import { limits } from '../../../src/base/limits.js';
@@ -110,7 +110,7 @@ describe('an encrypted channel', () => {
       fc.integer({ min: PAYLOAD_BYTES - 12, max: PAYLOAD_BYTES + 4 }),
       fc.integer({ min: 1, max: limits.frameBytes }),
     );
-    const property = fc.asyncProperty(fc.array(length, { maxLength: 6 }), async (lengths) => {
+    const property = fc.property(fc.array(length, { maxLength: 6 }), async (lengths) => {
       const { dialler, dialled } = await connected();
       const frames = lengths.map(frameOf);
       const messages = await dialled.send(...frames);
@@ -170,14 +170,14 @@ describe('the parser of encrypted messages', () => {
   it('refuses a first message that is changed or cut anywhere', async () => {
     const { message } = writeFirstMessage(secret, ephemeral, own, frameOf(40));
     expect(readFirstMessage(message, [secret], own)).not.to.be.instanceOf(Refusal);
-    const property = fc.asyncProperty(change, async (how) => {
+    const property = fc.property(change, async (how) => {
       expect(readFirstMessage(changed(message, how), [secret], own)).to.be.instanceOf(Refusal);
     });
     await fc.assert(property, runs);
   });
 
   it('delivers nothing of a transport message that is changed or cut, and counts the link as lost', async () => {
-    const property = fc.asyncProperty(change, async (how) => {
+    const property = fc.property(change, async (how) => {
       const { dialler, dialled } = await connected();
       dialler.receive((await dialled.send(frameOf(20))).map((message) => changed(message, how)));
       expect([dialler.frames, dialler.endedBy?.code]).to.deep.equal([[], 'LINK_LOST']);
@@ -187,7 +187,7 @@ describe('the parser of encrypted messages', () => {
 
   it('refuses any bytes in place of the second message', async () => {
     const bytes = fc.tuple(fc.integer({ min: 0, max: 5 }), fc.uint8Array({ maxLength: 80, size: 'max' }));
-    const property = fc.asyncProperty(bytes, async ([kind, rest]) => {
+    const property = fc.property(bytes, async ([kind, rest]) => {
       const dialler = new End(new VirtualRuntime({ seed: 1 }));
       dialler.channel.dial(secret, undefined, hello);
       await dialler.send();
@@ -220,7 +220,7 @@ describe('the parser of encrypted messages', () => {
         .map((frame) => joinBytes([bytesOfU32(frame.length), frame])),
       fc.uint8Array({ maxLength: 6 }),
     );
-    const property = fc.asyncProperty(fc.array(piece, { maxLength: 8 }), async (pieces) => {
+    const property = fc.property(fc.array(piece, { maxLength: 8 }), async (pieces) => {
       const stream = joinBytes(pieces);
       const dialled = new End(new VirtualRuntime({ seed: 1 }));
       dialled.channel.accept(writeFirstMessage(secret, ephemeral, own, stream).message);

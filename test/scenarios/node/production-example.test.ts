@@ -262,7 +262,7 @@ describe('the production example', () => {
         const heal = group.nodes.cutOff(AGENT_IPS.slice(0, 2), { from: [...ips, ...AGENT_IPS.slice(2)] });
         // The other clients choose hosts at random, so that a host may get no call for over a minute.
         const { rooms } = group.ready[0] as Host;
-        for (const endsAt = group.runtime.now() + 6 * MINUTE; group.runtime.now() < endsAt; )
+        for (const endsAt = group.runtime.now() + 6 * MINUTE; group.runtime.now() < endsAt;)
           await Promise.all([rooms.locate('lobby').catch(() => {}), group.runtime.sleep(1_000)]);
         expect(group.ready.filter(({ rooms }) => rooms.counters.active > 0)).to.deep.equal([]);
         heal();

@@ -145,7 +145,7 @@ describe('two groups that meet at one seed address', () => {
         await groups.start(0, 'shared');
         for (let i = 0; i < NODES; i++) for (const side of [0, 1] as const) await groups.start(side);
         let owner: 0 | 1 = 0;
-        for (const endMs = runtime.now() + CHURN_MINUTES * 60_000; runtime.now() < endMs; ) {
+        for (const endMs = runtime.now() + CHURN_MINUTES * 60_000; runtime.now() < endMs;) {
           await runtime.sleep(sized(3_000, 1_000) + runtime.integer(2_000));
           for (const side of [0, 1] as const) await groups.step(side);
           groups.check();

@@ -42,7 +42,7 @@ export class DnsServer {
     });
     tcp.on('connection', (socket) => {
       socket.on('error', () => {});
-      socket.on('data', (bytes) => {
+      socket.on('data', (bytes: Buffer) => {
         for (const reply of this.#replies(bytes.subarray(2), 'tcp', socket.remotePort ?? 0)) {
           const length = Buffer.alloc(2);
           length.writeUInt16BE(reply.length);

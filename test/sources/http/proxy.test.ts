@@ -12,11 +12,6 @@ import { expectCode } from '../../support/expect-code.js';
 import { HttpProxy } from '../../support/http-proxy.js';
 import { Reading } from '../../support/sources.js';
 
-/** In the versions of Node that know the variables; does what NODE_USE_ENV_PROXY does at the start. */
-const { setGlobalProxyFromEnv: useEnvironment } = http as typeof http & {
-  setGlobalProxyFromEnv?(environment: Readonly<Record<string, string>>): () => void;
-};
-
 describe('a source over HTTP, where the environment names a proxy', () => {
   let proxy: HttpProxy;
   let server: Server;
@@ -34,8 +29,11 @@ describe('a source over HTTP, where the environment names a proxy', () => {
       : http.createServer(respond);
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
-    restore =
-      useEnvironment?.({ http_proxy: proxy.url, HTTPS_PROXY: proxy.url, NO_PROXY: noProxy }) ?? (() => {});
+    restore = http.setGlobalProxyFromEnv({
+      http_proxy: proxy.url,
+      HTTPS_PROXY: proxy.url,
+      NO_PROXY: noProxy,
+    });
     return `${isTls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   };
   const read = async (options: RegistryOptions) => {
@@ -63,7 +61,7 @@ describe('a source over HTTP, where the environment names a proxy', () => {
     const [answer] = await once(http.get(url), 'response');
     answer.resume();
     const asked = [...proxy.asked];
-    expect(asked).to.have.length(useEnvironment ? 1 : 0);
+    expect(asked).to.have.length(1);
     await read({ url });
     expect(proxy.asked).to.deep.equal([...asked, ...asked]);
   });
@@ -77,12 +75,12 @@ describe('a source over HTTP, where the environment names a proxy', () => {
     const [tokenFile, caFile] = [join(folder, 'token'), join(folder, 'ca.crt')];
     const url = await start(true);
     await read({ url, tokenFile, caFile });
-    expect(proxy.asked).to.deep.equal(useEnvironment ? [`CONNECT ${new URL(url).host}`] : []);
+    expect(proxy.asked).to.deep.equal([`CONNECT ${new URL(url).host}`]);
     server.closeAllConnections();
     server.close();
     restore();
     await read({ url: await start(false), tokenFile });
-    expect(proxy.asked).to.have.length(useEnvironment ? 1 : 0);
+    expect(proxy.asked).to.have.length(1);
     expect(proxy.authorizations).not.to.include('Bearer secret');
     expect(shown).to.deep.equal(['Bearer secret', 'Bearer secret']);
   });
@@ -90,7 +88,6 @@ describe('a source over HTTP, where the environment names a proxy', () => {
   it('names the variables when the proxy refuses', async () => {
     const url = await start(true);
     proxy.status = 407;
-    if (!useEnvironment) return read({ url, caFile: join(folder, 'ca.crt') });
     const { message } = await expectCode(read({ url }), 'ERR_SOURCE_UNREACHABLE');
     expect(message).to.contain('HTTPS_PROXY');
   });

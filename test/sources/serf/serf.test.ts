@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ErrorCode } from '../../../src/base/errors.js';
 import { serf } from '../../../src/sources/serf/index.js';
 import { decodeStream, encode } from '../../../src/sources/serf/msgpack.js';
@@ -197,7 +197,7 @@ describe('MessagePack for Serf', () => {
       return Object.fromEntries(Object.entries(read as object).map(([key, item]) => [key, plain(item)]));
     };
     await fc.assert(
-      fc.asyncProperty(value, fc.nat(), fc.nat(), async (written, first, second) => {
+      fc.property(value, fc.nat(), fc.nat(), async (written, first, second) => {
         const one = encode(written as Parameters<typeof encode>[0]);
         const bytes = Buffer.concat([one, one]);
         const [from = 0, to] = [first % bytes.length, second % bytes.length].sort((a, b) => a - b);

@@ -60,7 +60,7 @@ describe('parametersOf', () => {
     [['--target', 'both'], '--target: one of entity, node'],
     [['--peers', 'one,four'], '--peers: all, or some of one, two, three with commas between them'],
     [['--noeds', '3'], "unknown option '--noeds'\n(Did you mean --nodes?)"],
-    [['word'], 'too many arguments. Expected 0 arguments but got 1.'],
+    [['word'], 'too many arguments. Expected 0 arguments but got 1: word.'],
   ] as const) {
     context(`when ${args.join(' ')} is given`, () => {
       it('throws, names the flag, and says what it takes', () => {

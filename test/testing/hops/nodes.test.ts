@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bucketIndex, compareDistance } from '../../../src/base/id/distance.js';
 import { keyOfPoint, Nodes, randomPoint } from '../../../src/testing/hops/model/nodes.js';
 import { Tables } from '../../../src/testing/hops/model/tables.js';
@@ -8,8 +8,8 @@ import { SeededRandom } from '../../../src/testing/seeded-random.js';
 const networks = fc.record({ count: fc.integer({ min: 1, max: 120 }), seed: fc.nat() });
 
 describe('Nodes', () => {
-  it('visits all in the order of the engine', () => {
-    fc.assert(
+  it('visits all in the order of the engine', async () => {
+    await fc.assert(
       fc.property(networks, ({ count, seed }) => {
         const random = new SeededRandom(seed);
         const nodes = new Nodes(count, random);
@@ -25,8 +25,8 @@ describe('Nodes', () => {
 });
 
 describe('Tables', () => {
-  it('have min(k, size) different nodes in each bucket, and name the closest of them', () => {
-    fc.assert(
+  it('have min(k, size) different nodes in each bucket, and name the closest of them', async () => {
+    await fc.assert(
       fc.property(networks, fc.integer({ min: 1, max: 8 }), fc.boolean(), ({ count, seed }, k, diverse) => {
         const random = new SeededRandom(seed);
         const nodes = new Nodes(count, random);

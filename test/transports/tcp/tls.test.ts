@@ -565,7 +565,7 @@ describe('tcp with tls', () => {
       const fill = async () => {
         const other = await listen();
         const busy = await dial(other.info, trusting);
-        for (let isFull = false; !isFull; ) {
+        for (let isFull = false; !isFull;) {
           while (link.send(Buffer.alloc(1_000)));
           busy.send(Buffer.from('x'));
           await new Promise((resolve) => setImmediate(resolve));

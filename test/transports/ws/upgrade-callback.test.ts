@@ -5,9 +5,6 @@ import type { TransportInfo } from '../../../src/index.js';
 import { ws } from '../../../transports/ws/index.js';
 
 describe("a shared server's shouldUpgradeCallback", () => {
-  // Node.js 20 never calls it.
-  const isSupported = 'shouldUpgradeCallback' in createServer();
-
   for (const given of ['as an option', 'after the node has started'])
     it(`is asked about the node's path only once the node has closed, if it is given ${given}`, async () => {
       const asked: unknown[] = [];
@@ -34,7 +31,7 @@ describe("a shared server's shouldUpgradeCallback", () => {
         expect([await upgrades('/disgover'), await upgrades('/chat')]).to.deep.equal([true, false]);
         await listener.close();
         expect(await upgrades('/disgover')).to.equal(false);
-        expect(asked).to.deep.equal(isSupported ? ['/chat', '/disgover'] : []);
+        expect(asked).to.deep.equal(['/chat', '/disgover']);
       } finally {
         await Promise.all([listener.close(), dialler.close()]);
         server.close();

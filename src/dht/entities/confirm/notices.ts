@@ -83,7 +83,7 @@ export class Notices {
     const { alarms, options } = this.#deps;
     this.#queuesByHost.set(hostKey, queue);
     // A single notice tests whether the host responds.
-    for (let isResponding = false; queue.size > 0; ) {
+    for (let isResponding = false; queue.size > 0;) {
       const batch: Promise<boolean>[] = [];
       for (const notice of queue) {
         if (batch.push(this.#send(notice, queue)) === (isResponding ? NOTICES_PER_BATCH : 1)) break;

@@ -3,7 +3,6 @@
 import { DisgoverError, Refusal } from '../../../base/errors.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
-import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { addressesOf, type RelayAddress, relaysOf } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { HostAnswer, HostQuestion } from '../../../base/wire/messages.js';
@@ -64,7 +63,7 @@ export async function askRelays(
   let hasRelayAnswered = false;
   let heardMs = Number.POSITIVE_INFINITY;
   let lastError: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can connect to');
-  const hostAnswer = withResolvers<HostAnswer>();
+  const hostAnswer = Promise.withResolvers<HostAnswer>();
   const tryRelay = async (pingRelay: () => Promise<HostAnswer>) => {
     try {
       const answer = await pingRelay();

@@ -8,7 +8,6 @@ import { limits } from '../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
-import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { addressesOf, addressKey } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Session } from '../../../net/session/session.js';
@@ -70,7 +69,7 @@ export class Relays {
   #lastAnnounce: unknown;
   #runningCheck: Promise<void> | undefined;
   /** Set while a registration waits for the first relays. */
-  #firstRelays: Resolvers<void> | undefined;
+  #firstRelays: PromiseWithResolvers<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
   #publishedAt = Number.NEGATIVE_INFINITY;
   #alarm: Alarm | undefined;
@@ -108,7 +107,7 @@ export class Relays {
   async ensureRelays(): Promise<void> {
     if (this.#isClosed || this.#addresses.length > 0) return;
     await this.#deps.meetNeighbours();
-    this.#firstRelays ??= withResolvers();
+    this.#firstRelays ??= Promise.withResolvers<void>();
     await Promise.race([this.#checkNow(), this.#firstRelays.promise]);
     this.#firstRelays = undefined;
   }

@@ -5,7 +5,6 @@
 import { equalBytes } from '../../../base/id/bytes.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
-import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { FindNode } from '../../../base/wire/messages.js';
 import type { Session } from '../../../net/session/session.js';
@@ -38,7 +37,7 @@ export class ConcurrentJoins {
   readonly #deps: ConcurrentJoinsDeps;
   // Joining peers whose handshake is running, each with a promise that resolves when the handshake ends.
   // Holds at most limits.unprovedSessions.
-  readonly #runningHandshakes = new LazyMap<Session, Resolvers<void>>();
+  readonly #runningHandshakes = new LazyMap<Session, PromiseWithResolvers<void>>();
 
   constructor(deps: ConcurrentJoinsDeps) {
     this.#deps = deps;
@@ -58,7 +57,7 @@ export class ConcurrentJoins {
     // A request without `isJoining`, such as a peer's first request to its seed, also waits for our own join. One
     // with `isJoining` must not, or two joining nodes would wait for each other.
     const waitsForOwnJoin = !isJoining;
-    const delay = withResolvers<void>();
+    const delay = Promise.withResolvers<void>();
     const cancelTimeout = this.#startTimeout({
       shouldExtend: () => waitsForOwnJoin && bootstrap.shouldDelayReplyTo(asker),
       onTimeout: delay.resolve,
@@ -82,7 +81,7 @@ export class ConcurrentJoins {
   /** Makes later joiners wait for this session's handshake, unless it is complete. */
   #trackHandshake(session: Session): void {
     if (!session.isProved && !this.#runningHandshakes.has(session))
-      this.#runningHandshakes.set(session, withResolvers());
+      this.#runningHandshakes.set(session, Promise.withResolvers<void>());
   }
 
   /** Starts a timeout that can be extended a few times. Returns a function that cancels it. */

@@ -15,7 +15,6 @@ import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { jittered, randomFraction } from '../../../base/runtime/random.js';
-import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { addressesOf, idOfTarget } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../../net/session/dial-policy.js';
@@ -126,7 +125,7 @@ export class Join {
   #hasRegularSeedAnswered = false;
   #hasRunAlone = false;
   #state: JoinState = 'joining';
-  #round: (Round & Resolvers<void>) | undefined;
+  #round: (Round & PromiseWithResolvers<void>) | undefined;
   /**
    * No seed is asked before this time. Set at the start, and after each request to give that seed time to answer.
    */
@@ -256,7 +255,7 @@ export class Join {
    */
   #startRound(): void {
     const sourcesDeadline = this.#now + limits.handshakeMs;
-    this.#round = { sourcesDeadline, finishedSeeds: new Set(), ...withResolvers() };
+    this.#round = { sourcesDeadline, finishedSeeds: new Set(), ...Promise.withResolvers<void>() };
     for (const seed of this.seeds.askable) seed.nextTryAt = Math.min(seed.nextTryAt, this.#now);
     if (!this.#isStarted) this.#pausedUntil = this.#randomTimeWithin(this.#maxStartDelayMs);
     this.#isStarted = true;

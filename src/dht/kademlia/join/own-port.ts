@@ -21,7 +21,6 @@ import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { LatestMap } from '../../../base/runtime/latest-map.js';
-import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { placeTextOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { PortReport } from '../../../base/wire/messages.js';
@@ -59,7 +58,7 @@ export class OwnPort {
   #unreachedAt = Number.NEGATIVE_INFINITY;
   /** The peers that have failed to dial this node since one last succeeded. */
   #failedDiallers: { readonly since: number; readonly peers: LatestMap<ContactId, true> } | undefined;
-  #check: Resolvers<void> | undefined;
+  #check: PromiseWithResolvers<void> | undefined;
   /** The neighbour that we have asked for a check, until its dial arrives. */
   #awaited: { readonly id: ContactId; readonly since: number } | undefined;
 
@@ -156,7 +155,7 @@ export class OwnPort {
       (node) => routing.get(node.id) === undefined && !bootstrap.isSeedNode(node),
     );
     if (neighbour === undefined) return undefined;
-    const check = withResolvers<void>();
+    const check = Promise.withResolvers<void>();
     this.#check = check;
     this.#awaited = { id: neighbour.id, since: this.#now };
     const waitMs = Math.min(roundTrip.fewMs(ROUND_TRIPS_OF_CHECK), limits.requestFirstMs);

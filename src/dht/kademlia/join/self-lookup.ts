@@ -6,7 +6,6 @@
 
 import { limits } from '../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
-import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { ResolvedOptions } from '../../options.js';
 import type { OwnNode } from '../../own-node.js';
@@ -55,7 +54,7 @@ export class SelfLookup {
   #pendingLookups = 0;
   #lastLookup = Promise.resolve();
   /** Set until the last lookup has ended or stalled. */
-  #wait: Resolvers<void> | undefined;
+  #wait: PromiseWithResolvers<void> | undefined;
   #findableAt = 0;
   #deferralAlarm: Alarm | undefined;
   #mayDefer = true;
@@ -180,7 +179,7 @@ export class SelfLookup {
     if (this.#pendingLookups >= MAX_PENDING_LOOKUPS) return;
     const isIdle = this.#pendingLookups === 0;
     this.#pendingLookups++;
-    const wait = withResolvers<void>();
+    const wait = Promise.withResolvers<void>();
     this.#wait = wait;
     const endWait = () => {
       if (this.#wait === wait) this.#wait = undefined;

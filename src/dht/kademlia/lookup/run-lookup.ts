@@ -6,7 +6,6 @@
 import { asDisgoverError, DisgoverError } from '../../../base/errors.js';
 import { type Abortable, AbortScope, unwait, type Waiter, wait } from '../../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
-import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Nodes } from '../../../base/wire/messages.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
@@ -74,7 +73,7 @@ export function runLookup(
 }
 
 class Driver implements Waiter {
-  readonly outcome = withResolvers<LookupEnd | undefined>();
+  readonly outcome = Promise.withResolvers<LookupEnd | undefined>();
   readonly #lookup: LookupMachine;
   readonly #deps: DriverDeps;
   readonly #signal: Abortable;

@@ -4,7 +4,6 @@ import { limits } from '../../../base/limits.js';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import { RateLimit } from '../../../base/runtime/rate-limit.js';
-import { type Resolvers, withResolvers } from '../../../base/runtime/with-resolvers.js';
 import { addressKey } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 
@@ -17,7 +16,7 @@ export interface VerifierDeps {
   readonly check: (contact: EncodedContact) => Promise<unknown>;
 }
 
-interface Check extends Resolvers<unknown> {
+interface Check extends PromiseWithResolvers<unknown> {
   readonly key: string;
   readonly contact: EncodedContact;
   /** Whether the address is known to be on the peer's own machine. If so, the check skips the rate limit. */
@@ -63,7 +62,7 @@ export class Verifier {
     const queuedCheck = this.#queue.get(key);
     if (queuedCheck !== undefined) return queuedCheck.promise;
     if (this.#queue.size >= limits.verifications) return undefined;
-    const check = { key, contact, isOnPeersMachine, ...withResolvers<unknown>() };
+    const check = { key, contact, isOnPeersMachine, ...Promise.withResolvers<unknown>() };
     this.#queue.set(key, check);
     this.#startQueued();
     return check.promise;

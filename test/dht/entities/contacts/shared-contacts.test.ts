@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { gSet } from '../../../../arbiters/g-set.js';
 import { Refusal } from '../../../../src/base/errors.js';
 import { limits } from '../../../../src/base/limits.js';
@@ -181,7 +181,7 @@ describe('Contacts, with a set that has leases', () => {
     });
   });
 
-  it('answers with the union of the last part of each host, in any order of events', () => {
+  it('answers with the union of the last part of each host, in any order of events', async () => {
     const hosts = [ada, grace, linus];
     const host = fc.nat(hosts.length - 1);
     const workers = fc.subarray(['a', 'b', 'c', 'd']);
@@ -192,7 +192,7 @@ describe('Contacts, with a set that has leases', () => {
       fc.record({ type: fc.constant('withdrawn' as const), host }),
       fc.record({ type: fc.constant('waited' as const), seconds }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const node = new Node();
         const live = new Map<number, { readonly workers: readonly string[]; readonly until: number }>();

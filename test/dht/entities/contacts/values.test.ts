@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ArbiterFunction } from '../../../../src/base/contracts/arbiter.js';
 import type { Copy } from '../../../../src/dht/entities/contacts/copy.js';
 import { Values } from '../../../../src/dht/entities/contacts/values.js';
@@ -38,14 +38,14 @@ describe('Values', () => {
     );
   });
 
-  it('has one winner in any order of arrival, also among equal clocks and stamps', () => {
+  it('has one winner in any order of arrival, also among equal clocks and stamps', async () => {
     const values = valuesBy();
     const copies = Array.from({ length: 7 }, (_, i) =>
       copyAt(`host-${i}`, { clock: i % 2 }, { stamp: Number(i > 2) }),
     );
     const winner = values.arbitrate(copies);
     const shuffled = fc.shuffledSubarray(copies, { minLength: copies.length });
-    fc.assert(fc.property(shuffled, (each) => values.arbitrate(each) === winner));
+    await fc.assert(fc.property(shuffled, (each) => values.arbitrate(each) === winner));
   });
 
   it('calls a result that equals no copy a merge, as old as its oldest copy', () => {

@@ -44,7 +44,7 @@ describe('Quarantine', () => {
     const seconds = [0, 0, 0, 0, 10, 30, 100].map((goodSeconds) => {
       const start = now + 1_000 * goodSeconds;
       quarantine.recordFailure(id, start);
-      for (now = start; quarantine.has(id, now); ) now += 1_000;
+      for (now = start; quarantine.has(id, now);) now += 1_000;
       return (now - start) / 1_000;
     });
     expect(seconds).to.deep.equal([5, 10, 20, 40, 40, 10, 5]);

@@ -94,7 +94,7 @@ function decision(command: Command): Action {
 async function whileOff(scene: AgentScene, choose: Choose, machines: readonly Machine[], act = () => {}) {
   for (const machine of machines) await stop(scene, machine, choose);
   act();
-  for (let off = machines; off.length > 0; ) {
+  for (let off = machines; off.length > 0;) {
     await scene.sleep(choose([50, 50, 2_000, 15_000]));
     const machine = choose(off);
     off = off.filter((other) => other !== machine);

@@ -84,7 +84,7 @@ export class Holdings {
     if (this.#lastSliced?.whole === set.bytes) return this.#lastSliced.slices;
     const { abridged, ownPartOf } = this.#deps.arbitration.largeSets.rulesOf(set) as LargeSetRules;
     const slices: EncodedContact[] = [];
-    for (let rest = set.contact; slices.length < MAX_SLICES; ) {
+    for (let rest = set.contact; slices.length < MAX_SLICES;) {
       const part = abridged.arbiter(undefined, rest);
       const slice = EncodedContact.encode(part);
       if (slice instanceof Refusal) break;

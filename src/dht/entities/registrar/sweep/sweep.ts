@@ -15,7 +15,6 @@ import { type Abortable, abortable } from '../../../../base/runtime/abort.js';
 import type { Alarms } from '../../../../base/runtime/alarms.js';
 import { Semaphore } from '../../../../base/runtime/semaphore.js';
 import { awaitedSlices, type InSlice } from '../../../../base/runtime/time-slicer.js';
-import { withResolvers } from '../../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { framesOf, isFull } from '../../../../base/wire/frames.js';
 import type { Nodes } from '../../../../base/wire/messages.js';
@@ -271,7 +270,7 @@ export class Sweep {
   async #waitForMost(sends: readonly Promise<void>[]): Promise<void> {
     const { runtime } = this.#deps;
     const startMs = runtime.now();
-    const halfDone = withResolvers();
+    const halfDone = Promise.withResolvers<void>();
     let doneCount = 0;
     const countDone = () => {
       doneCount++;

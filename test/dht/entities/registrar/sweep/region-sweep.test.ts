@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { closestOf } from '../../../../../src/base/id/closest-list.js';
 import { prefixOf } from '../../../../../src/base/id/prefix.js';
 import { limits } from '../../../../../src/base/limits.js';
@@ -27,8 +27,8 @@ function toldOf(sweep: RegionSweep): Map<number, string[]> {
 }
 
 describe('RegionSweep', () => {
-  it('assigns each key to the k closest known nodes', () => {
-    fc.assert(
+  it('assigns each key to the k closest known nodes', async () => {
+    await fc.assert(
       fc.property(fc.subarray(nodes, { minLength: 1 }), fc.integer({ min: 1, max: 8 }), (known, k) => {
         const { sweep, due } = setUp(known, k);
         const told = toldOf(sweep);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { keyOfBytes } from '../../../../../src/base/id/key.js';
 import { prefixOf } from '../../../../../src/base/id/prefix.js';
 import { KeyOrder } from '../../../../../src/dht/entities/registrar/sweep/key-order.js';
@@ -14,8 +14,8 @@ const prefix = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const prefixes = fc.array(prefix, { maxLength: 200 }).map((all) => all.sort((a, b) => a - b));
 
 describe('regionAround', () => {
-  it('has as many of the nodes as were wanted, and no smaller region around the prefix has', () => {
-    fc.assert(
+  it('has as many of the nodes as were wanted, and no smaller region around the prefix has', async () => {
+    await fc.assert(
       fc.property(prefix, prefixes, fc.integer({ min: 1, max: 20 }), (around, nodes, count) => {
         const region = regionAround(around, nodes, count);
         const { start: from, end: to } = positionsIn(region, nodes);
@@ -38,13 +38,13 @@ describe('regionAround', () => {
     expect(shareOf(regionOf(0, 2))).to.equal(0.25);
   });
 
-  it('puts every due key in exactly one region when the keys are taken in order', () => {
-    fc.assert(
+  it('puts every due key in exactly one region when the keys are taken in order', async () => {
+    await fc.assert(
       fc.property(fc.array(prefix, { maxLength: 200 }), prefixes, (due, nodes) => {
         const order = new KeyOrder(Uint32Array.from(due));
         const prefixAt = (place: number) => due[order.indexAt(place)] as number;
         const seen: number[] = [];
-        for (let place = 0; place < order.size; ) {
+        for (let place = 0; place < order.size;) {
           const region = regionAround(prefixAt(place), nodes, 5);
           const until = order.positionOf(region.last + 1);
           expect(until).to.be.above(place);
@@ -60,8 +60,8 @@ describe('regionAround', () => {
 });
 
 describe('KeyOrder', () => {
-  it('sorts the items by prefix', () => {
-    fc.assert(
+  it('sorts the items by prefix', async () => {
+    await fc.assert(
       fc.property(fc.array(prefix), (due) => {
         const order = new KeyOrder(Uint32Array.from(due));
         const sorted = due.map((_, place) => due[order.indexAt(place)]);
