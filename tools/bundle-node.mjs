@@ -30,7 +30,7 @@ for (const file of readdirSync(join(root, 'src'), { recursive: true })) {
  */
 const chunks = {
   // `disgover --version` needs nothing else of `base`.
-  errors: /^src\/(base\/errors|base\/option-names|client\/agent-error|agent\/config\/problem)\.ts/,
+  errors: /^src\/(base\/errors|base\/option-names|base\/platform\/node-version|client\/agent-error|agent\/config\/problem)\.ts/,
   base: /^src\/(base\/|plugin\.ts|dht\/seed\.ts)/,
   engine: /^src\/(net\/|dht\/|node\/|index\.ts)/,
   sockets: /^transports\/(sockets|tcp)\//,

@@ -32,6 +32,7 @@ export const faultCodes = [
   'TLS_EXPIRING',
 
   // Use of a node
+  'NODE_TOO_OLD',
   'CLOSED',
   'NO_NODES',
   'TIMEOUT',
@@ -202,7 +203,6 @@ export const faultCodes = [
   'SEED_IS_SELF',
   'LIMIT_TOO_LOW',
   'LIMITS_INCONSISTENT',
-  'NODE_TOO_OLD',
 
   // Command line
   'UNKNOWN_COMMAND',

@@ -21,7 +21,8 @@ interface Flags extends ClaimFlags {
   readonly data?: string;
   readonly lease?: number;
   readonly grace?: number;
-  readonly wait: boolean;
+  /** False with `--no-wait`. */
+  readonly wait?: boolean;
 }
 
 /** How long children may run after the command has exited. The name is still owned meanwhile. */
@@ -70,7 +71,7 @@ export function define(command: Command, context: Context): void {
   addGroupFlags(command)
     .addHelpText('after', NOTES)
     .action(async (name: string, [program, ...args]: [string, ...string[]], options: Flags) => {
-      const { data, lease, grace: graceMs = 0, wait, ...others } = options;
+      const { data, lease, grace: graceMs = 0, wait = true, ...others } = options;
       const leaseMs = leaseOf(lease, others.maxLease);
       // This node is never a keeper, so only the keepers limit its lease.
       const flags = { ...others, ...(lease !== undefined && { maxLease: lease }) };

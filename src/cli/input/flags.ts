@@ -85,7 +85,6 @@ export const tokenFlag = (instead: string) =>
     throw new DisgoverError('SECRET_ON_COMMAND_LINE', instead);
   });
 
-/** Add it after `--tls-request-cert`, so that neither has a default. */
 export const noClientCertificatesFlag = () =>
   new Option('--no-tls-request-cert', 'with --tls-ca: accept nodes without a certificate');
 
