@@ -1,7 +1,7 @@
-// Builds copies of two dependencies, for tools that cannot load the installed ones: `bundle-fallbacks.mjs DIRECTORY`.
+// Builds copies of three dependencies, for tools that cannot load the installed ones: `bundle-fallbacks.mjs DIRECTORY`.
 // `imports` in package.json chooses between a package and its copy. Node.js itself always loads the package.
 //
-// * `multiformats` has no export for `require`, so Jest cannot find it after it has transformed disgover to CommonJS.
+// * `multiformats` and `hono` are only ES modules, so Jest cannot load them after it has transformed disgover to CommonJS.
 // * `k-bucket` is CommonJS, which needs a plugin in Rollup and a banner in an ES module from esbuild. Bundlers are
 //   recognized by the condition `module`. esbuild drops that condition if it is given others, and then resolves just
 //   like the tools that trace files for Node.js. So `load-k-bucket.cjs` decides that case at run time.
@@ -37,5 +37,7 @@ async function bundle(specifier, file) {
 writeNotices(directory, [
   ...(await bundle('k-bucket', join(directory, 'k-bucket.js'))),
   ...(await bundle('multiformats/bases/base64', join(directory, 'base64.js'))),
+  ...(await bundle('hono/router/reg-exp-router', join(directory, 'hono/router/reg-exp-router.js'))),
+  ...(await bundle('hono/utils/url', join(directory, 'hono/utils/url.js'))),
 ]);
 copyFileSync(new URL('load-k-bucket.cjs', import.meta.url), join(directory, 'load-k-bucket.cjs'));

@@ -30,7 +30,8 @@ for (const file of readdirSync(join(root, 'src'), { recursive: true })) {
  */
 const chunks = {
   // `disgover --version` needs nothing else of `base`.
-  errors: /^src\/(base\/errors|base\/option-names|base\/platform\/node-version|client\/agent-error|agent\/config\/problem)\.ts/,
+  errors:
+    /^src\/(base\/errors|base\/option-names|base\/platform\/node-version|client\/agent-error|agent\/config\/problem)\.ts/,
   base: /^src\/(base\/|plugin\.ts|dht\/seed\.ts)/,
   engine: /^src\/(net\/|dht\/|node\/|index\.ts)/,
   sockets: /^transports\/(sockets|tcp)\//,
@@ -58,8 +59,9 @@ await build({
   output: {
     dir: directory,
     chunkFileNames: 'chunks/[name].js',
-    // Not every tool can load these two packages: see bundle-fallbacks.mjs.
-    paths: { 'k-bucket': '#k-bucket', 'multiformats/bases/base64': '#base64' },
+    // Not every tool can load these packages: see bundle-fallbacks.mjs.
+    paths: (id) =>
+      id === 'multiformats/bases/base64' ? '#base64' : id.replace(/^(?=k-bucket$|hono\/)/, '#'),
     codeSplitting: {
       groups: Object.entries(chunks).map(([name, sources]) => ({
         name,

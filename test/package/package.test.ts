@@ -402,7 +402,7 @@ describe('the package', function () {
           'jest@30',
           '@babel/preset-env@7',
           'babel-plugin-transform-import-meta@2',
-          'vitest@4',
+          'vitest@5',
         ],
         project,
       );
