@@ -19,6 +19,7 @@ import type { ContactId } from '../base/id/contact-id.js';
 import { localViewOf } from '../base/local-view.js';
 import { mark } from '../base/mark.js';
 import { picked } from '../base/runtime/random.js';
+import { wallClock } from '../base/runtime/wall-clock.js';
 import type { SeedCensus } from '../base/seed-census.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
@@ -108,8 +109,12 @@ export class FirstList {
   /** The former members whose registrations this agent does not know, if it may be cut off from them. */
   get lostMembers(): readonly ContactId[] {
     const { runtime, rows, formerMembers } = this.#deps;
-    if (rows.hasComparedWithReady() || runtime.now() > this.#startedAt + LOST_MS) return [];
-    const absent = formerMembers.filter((id) => rows.members.get(id)?.state === 'dead');
+    if (runtime.now() > this.#startedAt + LOST_MS) return [];
+    const since = (wallClock(runtime) - LOST_MS) / 1_000;
+    const absent = formerMembers.filter((id) => {
+      const member = rows.members.get(id);
+      return member?.state === 'dead' && member.endedAt > since;
+    });
     return absent.length >= rows.members.living && this.#seeds.census().silent > 0 ? absent : [];
   }
 

@@ -187,3 +187,36 @@ describe('the instance of the only silent agent of three', () => {
     }),
   );
 });
+
+describe('one of four agents that restarts beside a second one', () => {
+  const create = (machine: Machine) => put(machine, 'free', { data: 1 }, { 'if-none-match': '*' });
+
+  it(
+    'counts the other two as lost while they are behind a partition',
+    story(async ({ world, a, b, c, sleep }) => {
+      const d = await world.add('agent');
+      await sleep(20_000);
+      const heal = world.partition([a, b], [c, d]);
+      await sleep(30_000);
+      await restart(b);
+      await sleep(10_000);
+      expect([await warningsOf(b), outcome(await create(b))]).to.eql([['lost'], '503 ERR_NOT_READY']);
+      heal();
+      await sleep(30_000);
+      expect([await warningsOf(b), outcome(await create(b))]).to.eql([[], 201]);
+    }),
+  );
+
+  it(
+    'does not if they have been killed',
+    story(async ({ world, b, c, sleep }) => {
+      const d = await world.add('agent');
+      await sleep(20_000);
+      await Promise.all([c.stop('kill'), d.stop('kill')]);
+      await sleep(30_000);
+      await restart(b);
+      await sleep(10_000);
+      expect([await warningsOf(b), outcome(await create(b))]).to.eql([[], 201]);
+    }),
+  );
+});
