@@ -110,6 +110,7 @@ export class FirstList {
   get lostMembers(): readonly ContactId[] {
     const { runtime, rows, formerMembers } = this.#deps;
     if (runtime.now() > this.#startedAt + LOST_MS) return [];
+    // Older deaths are no longer losses at the other members either.
     const since = (wallClock(runtime) - LOST_MS) / 1_000;
     const absent = formerMembers.filter((id) => {
       const member = rows.members.get(id);

@@ -21,7 +21,7 @@ interface Flags extends ClaimFlags {
   readonly data?: string;
   readonly lease?: number;
   readonly grace?: number;
-  /** False with `--no-wait`. */
+  /** False with `--no-wait`. Commander gives it no default, because the flags are added after the parse has begun. */
   readonly wait?: boolean;
 }
 

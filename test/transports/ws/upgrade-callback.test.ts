@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerOptions } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import { expect } from 'chai';
 import type { TransportInfo } from '../../../src/index.js';
 import { ws } from '../../../transports/ws/index.js';
@@ -15,9 +15,7 @@ describe("a shared server's shouldUpgradeCallback", () => {
         },
       };
       const isOption = given === 'as an option';
-      const server = createServer((isOption ? options : {}) as ServerOptions, (_, response) =>
-        response.end(),
-      );
+      const server = createServer(isOption ? options : {}, (_, response) => response.end());
       await once(server.listen(0, '127.0.0.1'), 'listening');
       const [listener, dialler] = [ws({ server }), ws({ listen: false })];
       try {
