@@ -157,9 +157,11 @@ describe('the guide to securing a cluster', () => {
     await first.client.put({ name: 'with' });
     await third.client.put({ name: 'without' });
     await until(async () => /^n0,n1,(?:n2,)?with$/.test(await second.names()));
-    expect((await third.names()).split(','))
-      .to.include.members(['n2', 'without'])
-      .and.not.to.include('with');
+    // Its routes stop giving the list at some point, because both of its seeds refuse it.
+    expect(['n2', 'without', 'with'].filter((name) => third.agent?.cluster.get({ name }))).to.eql([
+      'n2',
+      'without',
+    ]);
 
     await third.restart();
     for (const host of all) await until(async () => (await host.names()) === 'n0,n1,n2,with,without');
