@@ -7,27 +7,25 @@
 // An agent that remembers no member and has reached none of its seeds waits without a time limit, because they may be
 // mistyped. Other new agents may connect to it. It then leaves the decision to them, since only they know of further seeds.
 //
-// An agent that remembers members goes on without them after a while, because they may all be down. But if they are silent, it may
-// have restarted in a partition. They then count as lost, as they would have without the restart (`cluster/list/losses.ts`).
+// An agent that remembers members goes on without them after a while, because they may all be down. It first finds out which of
+// them are lost (`former-members.ts`).
 //
 // Invariant: a list that was complete once stays so. Otherwise each agent that starts would make all others unready.
 //
 // Not covered: new agents with a wrong secret that outnumber the seeds which refuse them look like a new cluster.
 
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
-import type { ContactId } from '../base/id/contact-id.js';
 import { localViewOf } from '../base/local-view.js';
 import { mark } from '../base/mark.js';
 import { picked } from '../base/runtime/random.js';
-import { wallClock } from '../base/runtime/wall-clock.js';
 import type { SeedCensus } from '../base/seed-census.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
-import { LOST_MS } from '../cluster/list/losses.js';
 import { awaitsList, hasStates } from '../cluster/list/runs.js';
 import { memberOf } from '../cluster/member.js';
 import type { Member } from '../cluster/members/member-list.js';
 import { isLiving } from '../cluster/members/state.js';
+import type { FormerMembers } from './former-members.js';
 import { type Refusals, whyNotAdmitted } from './refusals.js';
 
 /** This long after its start, or after it has met its first peer, the agent treats the list that it has as complete. */
@@ -46,12 +44,11 @@ export interface FirstListDeps {
   /** The operator has said that the agent may be alone. */
   readonly expectsNone: boolean;
   /** The members that the agent remembers from before its restart. */
-  readonly formerMembers: readonly ContactId[];
+  readonly former: FormerMembers;
 }
 
 export class FirstList {
   readonly #deps: FirstListDeps;
-  readonly #startedAt: number;
   readonly #hasFormerMembers: boolean;
   /** A joined node that has met no member may be the first one. */
   readonly #hasOnlyPlainPeers: boolean;
@@ -69,10 +66,9 @@ export class FirstList {
   #timer: Timer | undefined;
 
   constructor(deps: FirstListDeps) {
-    const { cluster, runtime, expectsNone, formerMembers } = deps;
+    const { cluster, runtime, expectsNone, former } = deps;
     this.#deps = deps;
-    this.#startedAt = runtime.now();
-    this.#hasFormerMembers = formerMembers.length > 0;
+    this.#hasFormerMembers = former.count > 0;
     this.#ignoresFailedSeeds = expectsNone;
     this.#hasOnlyPlainPeers =
       cluster.node.state === 'joined' && cluster.members().length === 1 && !this.#hasFormerMembers;
@@ -83,7 +79,7 @@ export class FirstList {
 
   /** Why the agent has no list yet, and what it will do if none comes. */
   whyMissing(): string | undefined {
-    const { cluster, runtime, rows, refusals } = this.#deps;
+    const { cluster, runtime, rows, refusals, former } = this.#deps;
     if (!awaitsList(rows.members.get(cluster.node.id) as Member)) return undefined;
     // Unlike the other causes, these do not end with time.
     const obstacle = whyNotAdmitted(cluster) ?? refusals.whyRefusedAtStart(this.#reachedCount);
@@ -102,21 +98,9 @@ export class FirstList {
     const leftMs = this.#waitsUntil - now;
     const lack = leftMs > 0 ? (this.#whyNoCluster() ?? this.#whyNoRows()) : undefined;
     if (lack !== undefined) return `${lack} in ${Math.ceil(leftMs / 1_000)} s`;
+    if (former.mayBeLost()) return 'this agent is still asking the members that it remembers';
     rows.describe({ awaitsList: undefined });
     return undefined;
-  }
-
-  /** The former members whose registrations this agent does not know, if it may be cut off from them. */
-  get lostMembers(): readonly ContactId[] {
-    const { runtime, rows, formerMembers } = this.#deps;
-    if (runtime.now() > this.#startedAt + LOST_MS) return [];
-    // Older deaths are no longer losses at the other members either.
-    const since = (wallClock(runtime) - LOST_MS) / 1_000;
-    const absent = formerMembers.filter((id) => {
-      const member = rows.members.get(id);
-      return member?.state === 'dead' && member.endedAt > since;
-    });
-    return absent.length >= rows.members.living && this.#seeds.census().silent > 0 ? absent : [];
   }
 
   stop(): void {

@@ -11,13 +11,13 @@ import { wallClock } from '../base/runtime/wall-clock.js';
 import { recalling } from '../cluster/gossip/recall.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Member } from '../cluster/index.js';
-import { runOf } from '../cluster/list/runs.js';
 import { isLiving } from '../cluster/members/state.js';
 import type { Contact } from '../index.js';
 import { defined } from './defined.js';
 import type { AgentDeps } from './deps.js';
+import type { FormerMembers } from './former-members.js';
 import type { KnownSeeds } from './known-seeds.js';
-import { whyNotAdmitted } from './refusals.js';
+import type { StoredPeer } from './store/store.js';
 
 /** How long the former members serve as seeds. Later, only a node without contacts asks them again. */
 const ASKED_MS = 60_000;
@@ -26,10 +26,6 @@ const GATHER_MS = 1_000;
 /** The longest wait for news of the former members. Some may be gone for good. */
 const NEWS_MS = 2_000;
 const POLL_MS = 20;
-/** Members that start together have met after this time. */
-const REMEMBER_MS = 5_000;
-/** A member that has run this long knows who belongs to the cluster. */
-const SETTLED_MS = 600_000;
 
 /** The members of the last run as a source of seeds; `undefined` if none are stored. */
 export function formerPeers(
@@ -69,35 +65,29 @@ export async function catchUp(
 
 type Deps = Pick<AgentDeps, 'node' | 'cluster' | 'store' | 'runtime' | 'registry'>;
 
-/**
- * Stores the members, and again when they change. After all members were off, it makes the cluster remember
- * those of the last run. Returns a function that flushes and stops it.
- */
-export function keepPeers(
-  deps: Deps,
-  rows: AgentRows,
-  ofLastRun: readonly Contact[],
-  seeds: KnownSeeds,
-): () => void {
+/** Stores the members, and again when they change. Returns a function that flushes and stops it. */
+export function keepPeers(deps: Deps, rows: AgentRows, former: FormerMembers, seeds: KnownSeeds): () => void {
   const { node, cluster, store, runtime } = deps;
-  /** The former members stay stored until the cluster has had the chance to list them again. */
-  let former = ofLastRun;
   let stored = JSON.stringify(store.peers());
   let hasOthers = false;
   let timer: Timer | undefined;
+  const peerOf = ({ id, transport, tags, roles, state }: Member) => {
+    const silence = state === 'dead' ? rows.silences.get(id as ContactId) : undefined;
+    const ending = silence?.isLost
+      ? { lostAt: Math.round(wallClock(runtime) - silence.ageMs) }
+      : { hasLeft: state === 'left' || undefined, hasDied: state === 'dead' || undefined };
+    return defined({ id, transport, tags, roles, ...ending }) as StoredPeer;
+  };
   const keep = () => {
     timer = undefined;
     // Includes ended members: if the whole cluster was stopped, they start again as well.
     const others = cluster.members().filter(({ id, transport }) => id !== node.id && transport !== undefined);
-    const peers = [...others.filter(isLiving), ...others.filter((one) => !isLiving(one))].map(
-      ({ id, transport, tags, roles, state }) =>
-        defined({ id, transport, tags, roles, hasLeft: state === 'left' || undefined }) as Contact,
-    );
-    // An agent that has moved must not dial its former cluster at the next start.
-    const awaited = former.length > 0 && hasLostMembers(deps, rows, former) ? former : [];
-    const all = [...peers, ...awaited.filter(({ id }) => rows.members.get(id) === undefined)];
+    const { awaited } = former;
+    const awaitedIds = new Set(awaited.map(({ id }) => id));
+    const ended = others.filter((one) => !isLiving(one) && !awaitedIds.has(one.id));
+    const all = [...[...others.filter(isLiving), ...ended].map(peerOf), ...awaited];
     const text = JSON.stringify(all);
-    hasOthers ||= peers.length > 0;
+    hasOthers ||= others.length > 0;
     if (!hasOthers) return;
     const saving = text === stored ? Promise.resolve() : store.keepPeers(all);
     stored = text;
@@ -116,36 +106,14 @@ export function keepPeers(
     timer?.cancel();
     timer = runtime.setTimer(isUrgent ? 0 : GATHER_MS, keep);
   };
-  const remembering = runtime.setTimer(REMEMBER_MS, () => {
-    if (hasLostMembers(deps, rows, former)) rows.remember(former.filter(({ hasLeft }) => !hasLeft));
-    former = [];
-    onMember();
-  });
   let isEnded = false;
+  former.onSettled = () => isEnded || onMember();
   deps.registry.onMembers((id) => isEnded || onMember(id));
   store.onRecovered(() => isEnded || onMember());
   keep();
   return () => {
-    remembering.cancel();
     timer?.cancel();
     if (timer !== undefined) keep();
     isEnded = true;
   };
-}
-
-/** Whether this is still the cluster of the last run, and all its living members have just started. */
-function hasLostMembers(
-  { node, cluster, runtime }: Deps,
-  rows: AgentRows,
-  former: readonly Contact[],
-): boolean {
-  const others = cluster.members().filter((member) => member.id !== node.id && isLiving(member));
-  const ids = new Set(former.map(({ id }) => id));
-  const isNew = ({ id }: Member) =>
-    (runOf(rows.members.get(id)) ?? 0) / 1_000 > wallClock(runtime) - SETTLED_MS;
-  const hasMoved =
-    others.length === 0
-      ? node.state === 'joined' || whyNotAdmitted(cluster) !== undefined
-      : 2 * others.filter(({ id }) => ids.has(id)).length <= others.length;
-  return !hasMoved && others.every(isNew);
 }

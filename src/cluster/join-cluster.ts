@@ -33,10 +33,10 @@ import {
 } from './list/cluster-list.js';
 import { setFinderOf } from './list/find-set.js';
 import type { Unhealthy } from './list/health-list.js';
-import type { Losses } from './list/losses.js';
 import { runOf } from './list/runs.js';
 import { ServiceList } from './list/service-list.js';
 import { Services } from './list/services.js';
+import type { Silences } from './list/silences.js';
 import { type Member, memberOf } from './member.js';
 import { startOf } from './twins/process.js';
 import { type Twin, whyOutside } from './twins/twins.js';
@@ -100,7 +100,9 @@ export class Cluster {
     this.#list = new ClusterList({
       host: () => this.#exchange.host,
       known: () => this.#exchange.members.list,
-      members: agent && (() => this.#exchange.members),
+      members: () => this.#exchange.members,
+      keepsLostInstances: agent !== undefined,
+      onVerdict: (member) => this.#agent?.onMember(member),
       findSet: setFinderOf(node, () => ['guest', 'refused'].includes(this.control.state)),
       store,
       onDecided: (ended) => {
@@ -229,13 +231,14 @@ export class Cluster {
       members: members.list,
       own: this.#ownRows,
       rules: this.#list.rules,
-      losses: this.#list.losses as Losses,
+      silences: this.#list.silences as Silences,
       turns: this.#exchange.turns,
       describe: (fields) => this.#describe(fields),
-      remember: (former) => {
+      remember: (former, asked) => {
         for (const member of former) members.remember(EncodedContact.from(member));
-        members.recall(RECALLED);
+        return members.recall(asked.length > 0 ? asked : members.someDead(RECALLED));
       },
+      isRefusing: (member) => members.isRefusing(member),
       failures: () => this.#exchange.network.failures,
       vet,
       hasCompared: () => antiEntropy.hasCompared,

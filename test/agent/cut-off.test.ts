@@ -27,7 +27,7 @@ const warningsOf = async (machine: Machine) =>
   ((await machine.ask('GET', '/v1/health')).json.warnings ?? []).map(({ kind }: { kind: string }) => kind);
 
 /** `web` runs at a and b, and `cache` at c, which has then been cut off for a minute. */
-const cutOff = (tell: (story: Story, heal: () => void) => Promise<void>) =>
+const cutOff = (tell: (story: Story, heal: () => void) => Promise<void>, options = {}) =>
   story(async (given) => {
     const { world, a, b, c, sleep } = given;
     await put(a, 'web-1', instance('web', '10.0.0.1'));
@@ -40,7 +40,7 @@ const cutOff = (tell: (story: Story, heal: () => void) => Promise<void>) =>
       await sleep(1_000);
     }
     await tell(given, heal);
-  });
+  }, options);
 
 describe('an agent that is cut off', () => {
   it(
@@ -63,37 +63,6 @@ describe('an agent that is cut off', () => {
       expect(await hostsAt(c, 'web')).to.eql([]);
       await remove(c, 'web-3');
       expect(await hostsAt(c, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
-    }),
-  );
-
-  it(
-    'still says so after a restart, and lets no conditional write take a name of the others',
-    cutOff(async ({ a, c, sleep }, heal) => {
-      const create = (name: string) =>
-        c.ask('PUT', `/v1/names/${name}`, { data: 'new' }, { 'if-none-match': '*' });
-      await restart(c);
-      await sleep(120_000);
-      expect(await warningsOf(c)).to.eql(['lost']);
-      expect(outcome(await c.ask('GET', '/v1/health/service/web?consistent'))).to.equal('503 ERR_NOT_READY');
-      expect(outcome(await create('web-1'))).to.equal('503 ERR_NOT_READY');
-      heal();
-      await sleep(70_000);
-      expect(await warningsOf(c)).to.eql([]);
-      expect(outcome(await create('free'))).to.equal(201);
-      expect(await hostsAt(a, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
-    }),
-  );
-
-  it(
-    'takes conditional writes after a restart once it has been told to forget the others',
-    cutOff(async ({ c, sleep }) => {
-      await restart(c);
-      await sleep(60_000);
-      await c.ask('POST', '/v1/members/forget');
-      expect(await warningsOf(c)).to.eql([]);
-      expect(outcome(await c.ask('PUT', '/v1/names/free', { data: 1 }, { 'if-none-match': '*' }))).to.equal(
-        201,
-      );
     }),
   );
 
@@ -125,6 +94,16 @@ describe('an agent that is cut off', () => {
     'drops the instances of members that it is told to forget',
     cutOff(async ({ c }) => {
       await c.ask('POST', '/v1/members/forget');
+      expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([[], []]);
+    }),
+  );
+
+  it(
+    'drops those of a member whose port refuses connections again',
+    cutOff(async ({ a, b, c, sleep }, heal) => {
+      await Promise.all([a.stop('kill'), b.stop('kill')]);
+      heal();
+      await sleep(120_000);
       expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([[], []]);
     }),
   );
@@ -188,27 +167,147 @@ describe('the instance of the only silent agent of three', () => {
   );
 });
 
-describe('one of four agents that restarts beside a second one', () => {
-  const create = (machine: Machine) => put(machine, 'free', { data: 1 }, { 'if-none-match': '*' });
+describe('an agent that restarts in a partition', () => {
+  const create = async (machine: Machine, name: string) =>
+    outcome(await put(machine, name, { data: 'new' }, { 'if-none-match': '*' }));
+
+  /** The addresses in the first response that is no 503. */
+  async function firstHostsAt({ sleep }: Story, machine: Machine, service: string): Promise<string[]> {
+    for (let tenths = 0; tenths < 400 && machine.agent.whyNotReady(); tenths++) await sleep(100);
+    return hostsAt(machine, service);
+  }
 
   it(
-    'counts the other two as lost while they are behind a partition',
-    story(async ({ world, a, b, c, sleep }) => {
-      const d = await world.add('agent');
-      await sleep(20_000);
-      const heal = world.partition([a, b], [c, d]);
-      await sleep(30_000);
-      await restart(b);
-      await sleep(10_000);
-      expect([await warningsOf(b), outcome(await create(b))]).to.eql([['lost'], '503 ERR_NOT_READY']);
+    'lists the instances of the others again, and lets no conditional write take their names',
+    cutOff(async (given, heal) => {
+      const { a, c, sleep } = given;
+      await restart(c);
+      expect(await firstHostsAt(given, c, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+      expect(await warningsOf(c)).to.eql(['lost']);
+      expect(outcome(await c.ask('GET', '/v1/health/service/web?consistent'))).to.equal('503 ERR_NOT_READY');
+      expect([await create(c, 'web-1'), await create(c, 'free')]).to.eql(['503 ERR_NOT_READY', 201]);
+      await remove(a, 'web-1');
       heal();
-      await sleep(30_000);
-      expect([await warningsOf(b), outcome(await create(b))]).to.eql([[], 201]);
+      await sleep(70_000);
+      expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([['10.0.0.2'], []]);
     }),
   );
 
   it(
-    'does not if they have been killed',
+    'does so in its first response if it may begin alone',
+    cutOff(
+      async (given) => {
+        await given.c.stop();
+        await given.c.start();
+        expect(await firstHostsAt(given, given.c, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+      },
+      { node: (slot: number) => (slot === 2 ? { expect: 1 } : {}) },
+    ),
+  );
+
+  it(
+    'does so if the partition has begun while it was stopped, except for instances that failed or were deleted',
+    story(async (given) => {
+      const { world, a, b, c, sleep } = given;
+      for (const i of [1, 2, 3]) await put(a, `web-${i}`, instance('web', `10.0.0.${i}`));
+      await a.ask('PUT', '/v1/names/web-2/maintenance');
+      await sleep(2_000);
+      await remove(b, 'web-3');
+      await sleep(2_000);
+      await c.stop('close');
+      world.partition([a, b], [c]);
+      await c.start();
+      expect(await firstHostsAt(given, c, 'web')).to.eql(['10.0.0.1']);
+    }),
+  );
+
+  it(
+    'drops them when it is told to forget the others',
+    cutOff(async ({ c, sleep }) => {
+      await restart(c);
+      await sleep(60_000);
+      await c.ask('POST', '/v1/members/forget');
+      expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([[], []]);
+    }),
+  );
+
+  it(
+    'drops them an hour after their deaths, however often it restarts @slow',
+    cutOff(async ({ c, sleep }) => {
+      for (let i = 0; i < 2; i++) {
+        await restart(c);
+        await sleep(1_700_000);
+        expect(await hostsAt(c, 'web')).to.have.length(2);
+      }
+      await sleep(200_000);
+      expect([await hostsAt(c, 'web'), await warningsOf(c)]).to.eql([[], []]);
+    }),
+  );
+
+  it(
+    'does not list the instance of a member that had died alone',
+    story(async (given) => {
+      const { world, a, b, c, sleep } = given;
+      await put(c, 'cache-1', instance('cache', '10.0.0.3'));
+      await sleep(2_000);
+      world.partition([a, b], [c]);
+      await sleep(90_000);
+      await a.stop('kill');
+      await restart(b);
+      expect([await firstHostsAt(given, b, 'cache'), await warningsOf(b)]).to.eql([[], []]);
+    }),
+  );
+
+  it(
+    'does not list the instances of members that were killed meanwhile',
+    cutOff(async (given, heal) => {
+      const { a, b, c } = given;
+      await Promise.all([a.stop('kill'), b.stop('kill'), c.stop('kill')]);
+      heal();
+      await c.start();
+      expect([await firstHostsAt(given, c, 'web'), await warningsOf(c)]).to.eql([[], []]);
+    }),
+  );
+
+  /** `web` runs at an agent and a program, which a partition separates from the agents a and b. */
+  const halves = (tell: (story: Story) => Promise<void>) =>
+    story(async (given) => {
+      const { world, a, b, c, sleep } = given;
+      const program = await world.add('program');
+      await put(c, 'web-1', instance('web', '10.0.0.1'));
+      await program.cluster.services.register('web', { data: { host: '10.0.0.2', port: 80 } });
+      await sleep(20_000);
+      world.partition([a, b], [c, program]);
+      await sleep(30_000);
+      await tell(given);
+    });
+
+  it(
+    'gets the instances from an agent beside it, even without its data directory',
+    halves(async (given) => {
+      const { b } = given;
+      await b.stop();
+      b.disk.flushed = [];
+      b.key++;
+      await b.start();
+      expect(await firstHostsAt(given, b, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+      expect([await warningsOf(b), await create(b, 'web-1')]).to.eql([['lost'], '503 ERR_NOT_READY']);
+    }),
+  );
+
+  it(
+    'keeps them if that agent restarts too',
+    halves(async (given) => {
+      const { a, b } = given;
+      await Promise.all([a.stop(), b.stop()]);
+      await Promise.all([a.start(), b.start()]);
+      for (const one of [a, b])
+        expect(await firstHostsAt(given, one, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+    }),
+  );
+
+  it(
+    'counts no members as lost that were killed while an agent beside it was running',
     story(async ({ world, b, c, sleep }) => {
       const d = await world.add('agent');
       await sleep(20_000);
@@ -216,7 +315,7 @@ describe('one of four agents that restarts beside a second one', () => {
       await sleep(30_000);
       await restart(b);
       await sleep(10_000);
-      expect([await warningsOf(b), outcome(await create(b))]).to.eql([[], 201]);
+      expect([await warningsOf(b), await create(b, 'free')]).to.eql([[], 201]);
     }),
   );
 });

@@ -58,6 +58,13 @@ const item: fc.Arbitrary<Item> = fc.oneof(
     .record({ id: contactId, incarnation: fc.nat({ max: 2 ** 48 - 1 }), ms: u32 })
     .map((grace): Item => ({ type: 'grace', grace })),
   fc.constant<Item>({ type: 'recall' }),
+  fc.record({ type: fc.constant('wantTurn' as const), id: contactId }),
+  fc.record({ type: fc.constant('endTurn' as const), id: contactId, hasWritten: fc.boolean() }),
+  fc.record({ type: fc.constant('turn' as const), number: fc.nat({ max: 2 ** 48 - 1 }) }),
+  fc.record({ type: fc.constant('wantSilences' as const), after: fc.oneof(contactId, fc.constant('')) }),
+  fc
+    .record({ id: contactId, ageMs: u32, isLost: fc.boolean() })
+    .map((silence): Item => ({ type: 'silence', silence })),
   fc.array(contactId, { maxLength: 8 }).map((ids): Item => ({ type: 'company', ids })),
   u32.map((fingerprint): Item => ({ type: 'offer', fingerprint })),
   fc.array(u32, { maxLength: 20 }).map((fingerprints): Item => ({ type: 'wantUpdates', fingerprints })),

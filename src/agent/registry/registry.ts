@@ -70,8 +70,6 @@ export interface RegistryDeps {
   readonly whyNotAdmitted: () => string | undefined;
   /** Whether the control plane has decided against this agent. A guest may still be approved. */
   readonly isDenied: () => boolean;
-  /** After a restart in a partition, any id that this agent does not host may be at a member that it cannot reach. */
-  readonly lacksRowsOfLostMembers: () => boolean;
 }
 
 export class Registry implements RowListener {
@@ -228,10 +226,10 @@ export class Registry implements RowListener {
 
   /** When the listed registration of an id began, in Unix milliseconds. For library hosts, their start time. */
   registeredAt(id: ContactId): number {
-    const { directory, members, losses } = this.#deps.rows;
+    const { directory, members, silences } = this.#deps.rows;
     const times = directory.listings(id).map(({ origin, state, status }) => {
       const host = members.get(origin);
-      if (host === undefined || (status !== 'counts' && !losses.isLost(origin))) return 0;
+      if (host === undefined || (status !== 'counts' && !silences.lost.has(origin))) return 0;
       return state === undefined ? startOf(host.contact) : state.stamp / MICROS_PER_MS;
     });
     return Math.max(0, ...times);
@@ -239,8 +237,8 @@ export class Registry implements RowListener {
 
   /** The row of the id at a lost member. What has become of it is not known. */
   lostRowOf(id: ContactId): Listing | undefined {
-    const { losses } = this.#deps.rows;
-    return this.#rivals.all(id).find((row) => !isLiving(row) && losses.isLost(row.origin));
+    const { silences } = this.#deps.rows;
+    return this.#rivals.all(id).find((row) => !isLiving(row) && silences.lost.has(row.origin));
   }
 
   /** Whether the entity has a lease or checks, here or at its agent. A put to a set leaves those of other clients alone. */
@@ -282,11 +280,6 @@ export class Registry implements RowListener {
             throw new DisgoverError(
               'NOT_READY',
               `${this.#rivals.hostOf(lost)} hosts it, and cannot be reached, so the condition cannot be tested`,
-            );
-          if (current === undefined && this.#deps.lacksRowsOfLostMembers())
-            throw new DisgoverError(
-              'NOT_READY',
-              'this agent has not reached its former members since its start, so the condition cannot be tested: if they are gone, run `disgover members forget`',
             );
           checkTurn();
           expect(current, wholeSet);

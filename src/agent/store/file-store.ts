@@ -13,7 +13,7 @@ import type { RegistrationRecord } from '../registry/record.js';
 import { DirectoryRows } from './directory-rows.js';
 import { GroupCommit } from './group-commit.js';
 import { closeDatabase, FILE, openDatabase } from './open-database.js';
-import type { LegacyRecord, Store, StoredRecord } from './store.js';
+import type { LegacyRecord, Store, StoredPeer, StoredRecord } from './store.js';
 
 /** Registrations to read at once. The event loop has a turn between two pages (bench: `agent --what rows`). */
 const PAGE = 400;
@@ -136,11 +136,11 @@ export class FileStore implements Store {
     return new DirectoryRows(this.#database, this.#commits, own);
   }
 
-  peers(): readonly Contact[] {
+  peers(): readonly StoredPeer[] {
     return (this.#statements.peers.all() as [string][]).map(([contact]) => JSON.parse(contact));
   }
 
-  keepPeers(peers: readonly Contact[]): Promise<void> {
+  keepPeers(peers: readonly StoredPeer[]): Promise<void> {
     const { keepPeer, forgetPeers } = this.#statements;
     return this.#commits.write(() => {
       forgetPeers.run();

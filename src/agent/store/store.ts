@@ -25,6 +25,15 @@ export interface LegacyRecord {
   readonly check?: Check | undefined;
 }
 
+/** Another member. It was alive or suspect, unless one of these fields is present. */
+export interface StoredPeer extends Contact {
+  readonly hasLeft?: true;
+  /** It was dead, and not lost. */
+  readonly hasDied?: true;
+  /** It was lost, and had died at this time, in milliseconds since the Unix epoch. */
+  readonly lostAt?: number;
+}
+
 /**
  * Promises resolve when the change is on the disk. After `ERR_STORAGE_UNAVAILABLE` nothing was written; after
  * `ERR_OUTCOME_UNKNOWN` the whole change may have been.
@@ -49,8 +58,8 @@ export interface Store {
   /** The store for the rows of other members. `own`: the id of this node. */
   directory(own: ContactId): DirectoryStore | undefined;
   /** The members that the agent knew before its restart, the living ones first. */
-  peers(): readonly Contact[];
-  keepPeers(peers: readonly Contact[]): Promise<void>;
+  peers(): readonly StoredPeer[];
+  keepPeers(peers: readonly StoredPeer[]): Promise<void>;
   /** The addresses and the names of sources through which the agent has joined those members. */
   seeds(): readonly string[];
   keepSeeds(seeds: readonly string[]): Promise<void>;

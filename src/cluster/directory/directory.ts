@@ -81,9 +81,12 @@ export class Directory {
     return unconfirmed;
   }
 
-  /** Call it when all members are known. Retires stored origins that are not members. */
-  settle(isKnown: (origin: ContactId) => boolean): void {
-    for (const id of this.#loaded) if (id !== CONTROL && !isKnown(id)) this.retire(id);
+  /**
+   * Call it after a comparison. Retires stored origins that are not members. Unless `isComplete`, the other side has
+   * just started too, and they may be members behind a partition. Then the rows of programs are also kept.
+   */
+  settle(isKnown: (origin: ContactId) => boolean, isComplete = true): void {
+    for (const id of this.#loaded) if (id !== CONTROL && !isKnown(id)) this.retire(id, !isComplete);
     this.#loaded.clear();
   }
 
@@ -198,9 +201,9 @@ export class Directory {
    * other members: the agent may return with its records, so a delete or a move must still be able to find
    * them.
    */
-  retire(id: ContactId): void {
+  retire(id: ContactId, keepsRows = false): void {
     const origin = this.#origins.get(id);
-    if (origin === undefined || !origin.hasStates || origin.size === 0) return this.forget(id);
+    if (origin === undefined || !(origin.hasStates || keepsRows) || origin.size === 0) return this.forget(id);
     const now = this.#deps.now();
     this.#toggle(origin);
     this.#retired.set(id, now);

@@ -17,6 +17,7 @@ import type { Directory } from '../directory/directory.js';
 import type { Grace } from '../list/graces.js';
 import type { RowRules } from '../list/row-rules.js';
 import { awaitsList, type Runs } from '../list/runs.js';
+import type { Silences } from '../list/silences.js';
 import type { KnownMembers, Member } from '../members/member-list.js';
 import { NEIGHBOURS } from '../members/neighbours.js';
 import { ProbeOrder } from '../members/probe-order.js';
@@ -29,6 +30,8 @@ import { TombstoneSync } from './tombstone-sync.js';
 const ANSWER_MS = 2_000;
 /** The limit on positions in a question and in its answer. */
 const POSITIONS = 60;
+/** The limit on silences in an answer. */
+const SILENCES = 100;
 /** The number of member buckets in the digest. */
 const DIGEST_GROUPS = 4;
 /** Number of nodes that are asked at the same time whether they are members. */
@@ -57,6 +60,7 @@ export interface AntiEntropyDeps {
   readonly directory: Directory;
   readonly rules: RowRules;
   readonly runs: Pick<Runs, 'graces' | 'onCompared'>;
+  readonly silences?: Pick<Silences, 'after' | 'inherit'> | undefined;
   /** Whether the peer is a guest, with which no lists are exchanged. */
   readonly isGuest?: (peer: ContactId) => boolean;
   /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
@@ -233,6 +237,10 @@ export class AntiEntropy {
       }
       case 'positions':
         return this.#answerPositions(peer, item);
+      case 'wantSilences': {
+        const silences = this.#deps.silences?.after(item.after) ?? [];
+        return silences.slice(0, SILENCES).map((silence) => ({ type: 'silence', silence }));
+      }
       case 'want':
         this.deliveries.deliver(peer, item.position);
         return [];
@@ -280,13 +288,30 @@ export class AntiEntropy {
     if ((await place?.()) === false) return false;
     if (wasHeldBack) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
     const partner = members.list.get(contact.id);
+    const isReady = partner !== undefined && !awaitsList(partner);
     // Both sides now know the same members, including those that ended within the last day.
-    directory.settle((origin) => members.list.get(origin) !== undefined);
+    directory.settle((origin) => members.list.get(origin) !== undefined, isReady);
     if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#spared = undefined;
     else await this.#turns.run('rows', () => this.#takeRows(contact, count));
+    if (isReady && !this.hasComparedWithReady) await this.#takeSilences(contact, count);
     this.#hasLists = true;
-    this.hasComparedWithReady ||= partner !== undefined && !awaitsList(partner);
+    this.hasComparedWithReady ||= isReady;
     return true;
+  }
+
+  /** A new member has not seen how the dead ones have died, so it asks which of them are lost. */
+  async #takeSilences(contact: EncodedContact, count: Count): Promise<void> {
+    const { members, silences } = this.#deps;
+    let left = [...members.list].filter(({ state }) => state === 'dead').length;
+    for (let after = ''; silences !== undefined && left > 0;) {
+      const answer = await this.#ask(contact, { type: 'wantSilences', after }, count);
+      const page = answer?.flatMap((item) => (item.type === 'silence' ? item.silence : [])) ?? [];
+      const last = page.at(-1);
+      if (last === undefined) return;
+      silences.inherit(page);
+      left -= page.length;
+      after = last.id;
+    }
   }
 
   /** `first`: an update that the other member is known to lack. */

@@ -342,6 +342,7 @@ export class Exchange implements Extension {
       network: this.network,
       probeMs: this.#deps.probeMs,
       onChange: (member, before) => this.#onMember(member, before),
+      onRefusing: () => this.#list.silences?.review(),
     });
   }
 
@@ -354,6 +355,7 @@ export class Exchange implements Extension {
       directory,
       runs,
       rules: this.#list.rules,
+      silences: this.#list.silences,
       isGuest: (peer) => this.gate.isGuest(peer),
       hear: (peer, items) => this.inbox.learn(peer, items),
       onRemembered: this.#deps.onRemembered,

@@ -8,8 +8,8 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Directory } from '../directory/directory.js';
 import type { Listing } from '../directory/merged-contacts.js';
 import type { Turns } from '../gossip/turns.js';
-import type { Losses } from '../list/losses.js';
 import type { RowRules } from '../list/row-rules.js';
+import type { Silences } from '../list/silences.js';
 import type { MemberList } from '../members/member-list.js';
 import type { OwnRows } from './own-rows.js';
 
@@ -22,7 +22,7 @@ export interface AgentRows {
     RowRules,
     'isSigned' | 'ruleOf' | 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'
   >;
-  readonly losses: Pick<Losses, 'members' | 'isLost'>;
+  readonly silences: Pick<Silences, 'lost' | 'get' | 'inherit'>;
   readonly turns: Pick<Turns, 'run'>;
   /** Changes fields of this member's contact. */
   readonly describe: (
@@ -32,9 +32,11 @@ export interface AgentRows {
   ) => void;
   /**
    * Adds the members from before a restart as dead, if the cluster has forgotten them, and pings some of
-   * them.
+   * them, or all of `asked` if it has any. Resolves when the pings have ended.
    */
-  readonly remember: (members: readonly Contact[]) => void;
+  readonly remember: (members: readonly Contact[], asked: readonly ContactId[]) => Promise<void>;
+  /** Whether the member's process has ended for certain. */
+  readonly isRefusing: (member: ContactId) => boolean;
   /** Why the last pings of some members have failed. */
   readonly failures: () => Iterable<readonly [member: ContactId, error: DisgoverError]>;
   /** Checks a DHT replica against the list. */
@@ -60,6 +62,6 @@ export interface RowListener {
   onListings(id: ContactId, listings: readonly Listing[]): void;
   /** The id has a new tombstone, or one has expired. */
   onTombstone(id: ContactId): void;
-  /** A member has changed, or was forgotten. */
+  /** A member has changed, is lost or no longer so, or was forgotten. */
   onMember(id: ContactId): void;
 }

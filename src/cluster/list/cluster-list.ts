@@ -26,6 +26,7 @@ import { Losses, type LossesDeps } from './losses.js';
 import { RowRules } from './row-rules.js';
 import { Runs } from './runs.js';
 import type { ServiceList } from './service-list.js';
+import { Silences, type SilencesDeps } from './silences.js';
 import { type FindSet, WholeSets } from './whole-sets.js';
 
 export interface PageOptions {
@@ -57,8 +58,12 @@ export interface ClusterListDeps {
   readonly host: () => NodeExtensionHost;
   readonly known: () => Pick<MemberList, 'get' | 'living' | typeof Symbol.iterator>;
   readonly findSet: FindSet;
-  /** Given by an agent, which keeps the instances of lost members. */
-  readonly members?: LossesDeps['members'] | undefined;
+  /** Absent for an observer, which probes nobody, and so loses nobody. */
+  readonly members?: SilencesDeps['members'];
+  /** True for an agent. A program only passes on which members are lost. */
+  readonly keepsLostInstances?: boolean;
+  /** A member has become lost, or is no longer so. */
+  readonly onVerdict?: (member: ContactId) => void;
   readonly store?: DirectoryStore | undefined;
   /** The control plane has made a decision. `ended`: nodes that are no longer members. */
   readonly onDecided?: (ended: readonly ContactId[]) => void;
@@ -77,7 +82,7 @@ export class ClusterList {
   readonly rules: RowRules;
   readonly runs: Runs;
   readonly sets: WholeSets;
-  readonly losses: Losses | undefined;
+  readonly silences: Silences | undefined;
   readonly health = new HealthList();
   readonly decisions = new Decisions(
     () => this.#deps.host().runtime.now(),
@@ -88,24 +93,28 @@ export class ClusterList {
     addressOf: (node) => this.#deps.known().get(node)?.contact.contact.transport,
   });
   readonly #deps: ClusterListDeps;
+  readonly #losses: Losses | undefined;
   readonly #feed = new Feed<ClusterChange>(clusterLimits.feedChanges);
   #control: ControlView = { state: 'none' };
   #office: Office | undefined;
 
   constructor(deps: ClusterListDeps) {
     this.#deps = deps;
-    this.directory = new Directory({
-      now: () => deps.host().runtime.now(),
+    const merging: Pick<LossesDeps, 'arbitrate' | 'isAdmitted'> = {
       arbitrate: (a, b) => EncodedContact.from(deps.host().arbitrate(a.contact, b.contact)),
+      isAdmitted: (origin, contact, known) => this.rules.isAdmitted(origin, contact, known),
+    };
+    this.directory = new Directory({
+      ...merging,
+      now: () => deps.host().runtime.now(),
       isHidden: (origin) => this.runs.isHidden(origin),
       isDeleted: (origin, contact, state) => this.rules.isDeleted(origin, contact, state),
-      isAdmitted: (origin, contact, known) => this.rules.isAdmitted(origin, contact, known),
       onApplied: (origin) => this.runs.onRows(origin),
       onRows: (rows) => {
         for (const { id } of rows) this.#onListings(id);
-        this.losses?.review();
+        this.#reviewLosses();
       },
-      onChange: (changes) => this.#onRows(this.losses?.forReaders(changes) ?? changes),
+      onChange: (changes) => this.#onRows(this.#losses?.forReaders(changes) ?? changes),
       onDecided: (rows) => this.#onDecided(rows),
       ...(deps.store && { store: deps.store }),
     });
@@ -113,14 +122,22 @@ export class ClusterList {
     const { host, known, onTombstone = () => {} } = deps;
     const isAdmitted = (id: ContactId) =>
       this.decisions.system === undefined || this.decisions.admitted(id) !== undefined;
-    this.losses =
+    this.silences =
       deps.members &&
-      new Losses({
-        host,
+      new Silences({
+        runtime: () => host().runtime,
         members: deps.members,
         directory,
         isAdmitted,
-        isSet: (contact) => host().isPart(contact.contact) || this.sets.get(contact.id) !== undefined,
+        onVerdicts: (members) => this.#onVerdicts(members),
+      });
+    if (this.silences !== undefined && deps.keepsLostInstances)
+      this.#losses = new Losses({
+        ...merging,
+        lost: this.silences.lost,
+        known,
+        directory,
+        isSet: (contact) => host().isPart(contact.contact) || this.sets.covers(contact),
         idsOf: (service) => this.#idsOf(service),
         onChange: (changes) => this.#onRows(changes),
       });
@@ -157,7 +174,7 @@ export class ClusterList {
     this.#feed.end();
     this.runs.stop();
     this.sets.stop();
-    this.losses?.stop();
+    this.silences?.stop();
     this.rules.stop();
   }
 
@@ -180,12 +197,12 @@ export class ClusterList {
   }
 
   get size(): number {
-    return this.directory.visible.size + this.sets.unlisted.size + (this.losses?.shown.size ?? 0);
+    return this.directory.visible.size + this.sets.unlisted.size + (this.#losses?.shown.size ?? 0);
   }
 
   /** The ids that readers see although no row of the directory counts for them. */
   #unlistedIds(): ContactId[] {
-    return [...this.sets.unlisted, ...(this.losses?.shown.keys() ?? [])];
+    return [...this.sets.unlisted, ...(this.#losses?.shown.keys() ?? [])];
   }
 
   #get(id: ContactId): EncodedContact | undefined {
@@ -193,7 +210,7 @@ export class ClusterList {
   }
 
   #listed(id: ContactId): EncodedContact | undefined {
-    return this.directory.find(id) ?? this.losses?.shown.get(id)?.contact;
+    return this.directory.find(id) ?? this.#losses?.shown.get(id)?.contact;
   }
 
   *#all(): Generator<EncodedContact> {
@@ -247,7 +264,7 @@ export class ClusterList {
   /** The living members whose rows make up the listed contact. Rows that have lost to it are left out. */
   hosts(id: ContactId): readonly ContactId[] {
     const listed = this.directory.find(id);
-    if (listed === undefined) return [this.losses?.shown.get(id)?.origin ?? []].flat();
+    if (listed === undefined) return [this.#losses?.shown.get(id)?.origin ?? []].flat();
     const counting = this.directory.listings(id).filter(({ status }) => status === 'counts');
     const isMerge = this.directory.isMerge(listed);
     const hasPart = ({ contact }: Listing) =>
@@ -340,10 +357,24 @@ export class ClusterList {
     if (member === undefined) this.#emit({ type: 'forgotten', member: this.#shown(before as KnownMember) });
     else if (before?.state !== member.state || !before.contact.equals(member.contact))
       this.#emit({ type: 'member', member: this.#shown(member) });
-    this.losses?.onMember(member, before);
+    this.silences?.onMember(member, before);
+    this.#losses?.onMember();
     if (member === undefined) this.runs.onForgotten(contact.id);
     else this.runs.onMember(member, before);
-    this.losses?.review();
+    this.#reviewLosses();
+  }
+
+  #reviewLosses(): void {
+    this.silences?.review();
+    this.#losses?.review();
+  }
+
+  #onVerdicts(members: readonly ContactId[]): void {
+    for (const member of members) {
+      this.#losses?.onVerdict(member);
+      this.#deps.onVerdict?.(member);
+    }
+    this.#losses?.review();
   }
 
   #onListings(id: ContactId): void {
@@ -357,8 +388,8 @@ export class ClusterList {
         if (typeof service === 'string') this.#deps.services?.touch(service, change.number);
     }
     this.sets.onListings(id);
-    this.losses?.touch(before?.service);
-    this.losses?.onListings(id, listings);
+    this.#losses?.touch(before?.service);
+    this.#losses?.onListings(id, listings);
     this.#deps.onListings?.(id, listings);
   }
 
@@ -370,7 +401,7 @@ export class ClusterList {
       if (member?.state === 'left') this.#emit({ type: 'member', member: memberOf(member) });
     }
     this.runs.onDecided();
-    this.losses?.review();
+    this.#reviewLosses();
     const orders = this.orders.take(rows, cluster === this.decisions.system?.cluster);
     for (const order of orders.changed) this.#emit({ type: 'order', order });
     for (const name of orders.ended) this.#emit({ type: 'disbanded', name });

@@ -71,6 +71,11 @@ export class WholeSets {
     return this.#sets.get(id)?.value;
   }
 
+  /** Whether the contact belongs to a set that is followed, or that would be if the contact were listed. */
+  covers(contact: EncodedContact): boolean {
+    return this.#sets.has(contact.id) || this.#isFollowed(contact);
+  }
+
   /** Resolves when the sets that are listed now have been read, or their holders do not respond. */
   firstReads(): Promise<void> {
     return this.#reads.idle(FIRST_READS_MS);

@@ -30,6 +30,9 @@ export const stateNumbers: Readonly<Record<MemberState, number>> = { alive: 1, s
  */
 export const LONG_AGO = 1;
 
+/** The incarnation of a member that is known only from an agent's store. Every real one is higher. */
+export const REMEMBERED = 1;
+
 /** Joins two updates about the same member. Returns `known` itself if `heard` adds nothing. */
 export function joined(known: MemberUpdate, heard: MemberUpdate): MemberUpdate {
   if (heard.incarnation < known.incarnation) return known;

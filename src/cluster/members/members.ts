@@ -11,7 +11,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { BroadcastQueue } from './broadcast-queue.js';
 import { LocalHealth } from './local-health.js';
 import { type Member, MemberList, type MemberListView } from './member-list.js';
-import { joined, LONG_AGO, type MemberUpdate, updateBytes } from './member-update.js';
+import { joined, LONG_AGO, type MemberUpdate, REMEMBERED, updateBytes } from './member-update.js';
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
 import type { MemberNetwork } from './network.js';
 import { ProbeOrder } from './probe-order.js';
@@ -43,6 +43,8 @@ export interface MembersDeps {
   readonly probeMs: number;
   /** `before` is absent for a new member, `member` for a forgotten one. */
   readonly onChange: (member: Member | undefined, before: Member | undefined) => void;
+  /** The address of a dead member has refused a connection. */
+  readonly onRefusing: () => void;
 }
 
 export class Members {
@@ -151,18 +153,36 @@ export class Members {
    */
   remember(contact: EncodedContact): void {
     if ((this.#list.get(contact.id) ?? this.#list.forgotten(contact.id)) !== undefined) return;
-    this.#take({ contact, state: 'dead', incarnation: 1, suspectedBy: [], endedAt: this.#seconds() });
+    this.#take({
+      contact,
+      state: 'dead',
+      incarnation: REMEMBERED,
+      suspectedBy: [],
+      endedAt: this.#seconds(),
+    });
   }
 
-  /** Pings some dead members. They may be alive in a separated part of the network. */
-  recall(count: number): void {
-    const { runtime, network, probeMs } = this.#deps;
+  /** Up to `count` random dead members among those that this one probes. */
+  someDead(count: number): ContactId[] {
     const dead = [...this.#list].filter(
       ({ state, contact }) => state === 'dead' && this.#isNeighbour(contact.id),
     );
-    // The ping carries the update that the member is dead, and its answer refutes it.
-    for (const { contact } of picked(runtime, dead, count))
-      network.ping(contact, { timeoutMs: probeMs, isAnew: false }, () => {});
+    return picked(this.#deps.runtime, dead, count).map(({ contact }) => contact.id);
+  }
+
+  /** Pings dead members. They may be alive in a separated part of the network. Resolves when all pings have ended. */
+  async recall(ids: readonly ContactId[]): Promise<void> {
+    const { network, probeMs, onRefusing } = this.#deps;
+    const recall = async ({ contact }: Member) => {
+      // The ping carries the update that the member is dead, and its answer refutes it.
+      const end = await new Promise((resolve) =>
+        network.ping(contact, { timeoutMs: probeMs, isAnew: false }, resolve),
+      );
+      if (end !== 'refused' || this.#list.get(contact.id)?.state !== 'dead') return;
+      this.#refusing.add(contact.id);
+      onRefusing();
+    };
+    await Promise.all(ids.flatMap((id) => this.#list.get(id) ?? []).map(recall));
   }
 
   /** Makes all members forget one that has ended. Returns false if it lives or is unknown. */
@@ -355,7 +375,7 @@ export class Members {
       this.#refusing.delete(member.contact.id);
       this.#deps.onChange(undefined, member);
     }
-    this.recall(1);
+    void this.recall(this.someDead(1));
   }
 
   #isNeighbour(id: ContactId): boolean {

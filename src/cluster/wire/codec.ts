@@ -14,6 +14,7 @@ import type { Batch } from '../directory/batch.js';
 import { type Cursor, GROUPS, type Tombstone } from '../directory/tombstones.js';
 import { clusterLimits } from '../limits.js';
 import type { Grace } from '../list/graces.js';
+import type { Silence } from '../list/silences.js';
 import { type MemberUpdate, stateNumbers, updateBytes } from '../members/member-update.js';
 import { hasEnded, type MemberState } from '../members/state.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
@@ -74,7 +75,10 @@ export type Item =
   | { readonly type: 'wantTurn'; readonly id: ContactId }
   | { readonly type: 'endTurn'; readonly id: ContactId; readonly hasWritten: boolean }
   /** The answer to both: the number of the sender's turn, or 0. */
-  | { readonly type: 'turn'; readonly number: number };
+  | { readonly type: 'turn'; readonly number: number }
+  /** Asks for the silences of the members after `after` (see silences.ts). */
+  | { readonly type: 'wantSilences'; readonly after: string }
+  | { readonly type: 'silence'; readonly silence: Silence };
 
 /** `states` follows a batch with states, and `evicted` replaces a batch. Both are decoded as batches. */
 const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
@@ -102,6 +106,8 @@ const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
   wantTurn: 22,
   endTurn: 23,
   turn: 24,
+  wantSilences: 25,
+  silence: 26,
 };
 
 const questions: ReadonlySet<Item['type']> = new Set([
@@ -115,6 +121,7 @@ const questions: ReadonlySet<Item['type']> = new Set([
   'tombstoneGroups',
   'wantTurn',
   'endTurn',
+  'wantSilences',
 ]);
 
 export function isQuestion({ type }: Item): boolean {
@@ -250,7 +257,7 @@ function writeFields(item: Item): void {
       for (const hash of item.hashes) writer.u32(hash);
       return;
     case 'positions':
-      writer.short(item.after === '' ? EMPTY : bytesOfContactId(item.after as ContactId));
+      writeCursor(item.after);
       writer.u8(item.isLast ? 1 : 0);
       for (const position of item.positions) writePosition(position);
       return;
@@ -268,6 +275,13 @@ function writeFields(item: Item): void {
       return;
     case 'turn':
       writeNumber(item.number, 6);
+      return;
+    case 'wantSilences':
+      writeCursor(item.after);
+      return;
+    case 'silence':
+      writeId(item.silence.id);
+      writer.u32(item.silence.ageMs).u8(item.silence.isLost ? 1 : 0);
       return;
     case 'offer':
       writer.u32(item.fingerprint);
@@ -322,10 +336,10 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'groups', hashes: Uint32Array.from(readRest(reader, () => reader.u32('hash'))) };
     }
     case kinds.positions: {
-      const id = reader.short('after');
+      const after = readCursor(reader);
       const isLast = reader.u8('is last') === 1;
       const positions = readRest(reader, readPosition);
-      return { type: 'positions', after: id.length === 0 ? '' : contactIdOfBytes(id), isLast, positions };
+      return { type: 'positions', after, isLast, positions };
     }
     case kinds.want:
       return { type: 'want', position: readPosition(reader) };
@@ -339,6 +353,13 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'endTurn', id: readId(reader), hasWritten: reader.u8('written') === 1 };
     case kinds.turn:
       return { type: 'turn', number: readNumber(reader, 6) };
+    case kinds.wantSilences:
+      return { type: 'wantSilences', after: readCursor(reader) };
+    case kinds.silence:
+      return {
+        type: 'silence',
+        silence: { id: readId(reader), ageMs: reader.u32('age'), isLost: reader.u8('lost') === 1 },
+      };
     case kinds.offer:
       return { type: 'offer', fingerprint: reader.u32('fingerprint') };
     case kinds.wantUpdates:
@@ -381,6 +402,16 @@ function readUpdate(reader: ByteReader): MemberUpdate {
 }
 
 const EMPTY = new Uint8Array(0);
+
+/** A cursor is an id, or empty for the first page. */
+function writeCursor(after: string): void {
+  writer.short(after === '' ? EMPTY : bytesOfContactId(after as ContactId));
+}
+
+function readCursor(reader: ByteReader): string {
+  const id = reader.short('after');
+  return id.length === 0 ? '' : contactIdOfBytes(id);
+}
 
 function writeTombstone({ id, origin, stamp, at, proof }: Tombstone): void {
   writeId(id);

@@ -42,6 +42,7 @@ function setUp(others: readonly string[], ends: Record<string, End> = {}, reache
     contact: memberContact('me'),
     runtime,
     network,
+    onRefusing: () => {},
     onChange: (member) => member && changes.push(`${nameOf(member.contact.id)} ${member.state}`),
   });
   const publisher = idOf(others[0] ?? 'teller');

@@ -68,11 +68,11 @@ function markBroken(scene: AgentScene, from: readonly Machine[], to: readonly Ma
   }
 }
 
-export function isolate(scene: AgentScene, machine: Machine): void {
-  const others = scene.world.machines.filter((other) => other !== machine);
-  scene.note(machine, 'is cut off');
-  scene.repairs.push(scene.cutOff([machine.host], { from: hostsOf(others), way: 'both' }));
-  markBroken(scene, [machine], others);
+export function isolate(scene: AgentScene, ...side: readonly Machine[]): void {
+  const others = scene.world.machines.filter((other) => !side.includes(other));
+  for (const machine of side) scene.note(machine, 'is cut off');
+  scene.repairs.push(scene.cutOff(hostsOf(side), { from: hostsOf(others), way: 'both' }));
+  markBroken(scene, side, others);
 }
 
 async function heal(scene: AgentScene): Promise<void> {

@@ -104,3 +104,53 @@ export const loneSilence: Action = async (scene, choose, value) => {
   await calmDown(scene);
   await host.ask('DELETE', `/v1/names/${name}`);
 };
+
+/** An agent restarts on the small side of a partition, alone or beside another member. It must not say that a service is gone. */
+export const restartInPartition: Action = async (scene, choose, value) => {
+  await calmDown(scene);
+  const [host, ...others] = serving(scene);
+  const reader = choose(others);
+  if (host === undefined || reader === undefined) return;
+  const neighbour = choose([
+    undefined,
+    choose(scene.running.filter((one) => one !== host && one !== reader)),
+  ]);
+  const side = neighbour === undefined ? [reader] : [reader, neighbour];
+  const restarting = choose([[reader], side]);
+  const name = `across-${value}`;
+  const body = { service: name, data: { address: '10.0.0.1:1' } };
+  const read = async (when: string) => {
+    const { status, json } = await reader.ask('GET', `/v1/services/${name}`);
+    assert(status === 503 || json.instances?.length === 1, `an agent drops a running instance ${when}`);
+    return status;
+  };
+  await host.ask('PUT', `/v1/names/${name}`, body);
+  await scene.sleep(3_000);
+  isolate(scene, ...side);
+  await scene.sleep(choose([0, 4_000, 8_000, CUT_MS]));
+  for (let round = choose([1, 1, 2]); round > 0; round--) {
+    for (const machine of restarting) await stop(scene, machine, choose);
+    // Without its disk, an agent can learn the instance only from the neighbour.
+    const change =
+      restarting === side || !neighbour ? 'nothing else' : choose(['nothing else', 'a new disk']);
+    await Promise.all(restarting.map((machine) => start(scene, machine, () => change as never)));
+    for (let ms = 0; ms < CUT_MS / 2; ms += 1_000) {
+      await read('after a restart in a partition');
+      await scene.sleep(1_000);
+    }
+    assert.equal(
+      await read('in a partition'),
+      200,
+      'an agent that has restarted in a partition stays unready',
+    );
+  }
+  const created = await reader.ask('PUT', `/v1/names/${name}`, body, { 'if-none-match': '*' });
+  assert.equal(created.status, 503, 'a lost name counts as free after a restart');
+  await changes.heal(scene);
+  for (let ms = 0; ms < 20_000; ms += 500) {
+    await read('when the sides meet again');
+    await scene.sleep(500);
+  }
+  await calmDown(scene);
+  await host.ask('DELETE', `/v1/names/${name}`);
+};

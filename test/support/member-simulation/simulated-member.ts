@@ -71,6 +71,7 @@ export class SimulatedMember implements MemberNetwork {
       runtime,
       network: this,
       probeMs: 1_000,
+      onRefusing: () => {},
       onChange: (member, before) => {
         if (member === undefined) return;
         simulation.doubts +=
