@@ -164,8 +164,9 @@ async function openRedis(url: string, { timeoutMs, onError }: StoreOptions): Pro
 
 function databaseNumberOf(url: string): number {
   // The error of `new URL` would contain the password.
-  if (!URL.canParse(url)) throw new Error('DATABASE_URL is not a valid URL');
-  const { pathname, searchParams } = new URL(url);
+  const parsed = URL.parse(url);
+  if (parsed === null) throw new Error('DATABASE_URL is not a valid URL');
+  const { pathname, searchParams } = parsed;
   const number = pathname.slice(1) || searchParams.get('db') || '0';
   if (/^\d+\/?$/.test(number)) return Number.parseInt(number, 10);
   throw new Error('the database in DATABASE_URL must be a number, as in redis://10.0.0.9/1');

@@ -7,9 +7,8 @@ import { unknownName } from '../base/option-names.js';
 
 /** Rejects another scheme, a fragment and unknown options. `form` shows a valid URL in the message. */
 export function parseSourceUrl(text: string, scheme: string, form: string, known: readonly string[]): URL {
-  if (!URL.canParse(text)) throw badSource(text, `expected ${form}`);
-  const url = new URL(text);
-  if (url.protocol !== `${scheme}:` || url.hash !== '') throw badSource(text, `expected ${form}`);
+  const url = URL.parse(text);
+  if (url?.protocol !== `${scheme}:` || url.hash !== '') throw badSource(text, `expected ${form}`);
   for (const name of url.searchParams.keys())
     if (!known.includes(name)) throw badSource(text, unknownName('option', name, known));
   return url;

@@ -23,8 +23,8 @@ export function urlOf({ data }: Contact): unknown {
 
 /** `whose` names the URL in the message. @throws DisgoverError `ERR_BAD_URL`. */
 export function originOf(url: unknown, whose: string): Origin {
-  const parsed = typeof url === 'string' && URL.canParse(url) ? new URL(url) : undefined;
-  if (parsed === undefined || !/^https?:$/.test(parsed.protocol) || parsed.href !== `${parsed.origin}/`)
+  const parsed = typeof url === 'string' ? URL.parse(url) : null;
+  if (parsed === null || !/^https?:$/.test(parsed.protocol) || parsed.href !== `${parsed.origin}/`)
     throw new DisgoverError('BAD_URL', `${whose} must be like "http://10.0.0.7:8080", got ${shown(url)}`);
   const isSecure = parsed.protocol === 'https:';
   const port = Number(parsed.port || (isSecure ? 443 : 80));

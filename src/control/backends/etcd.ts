@@ -48,8 +48,8 @@ export function etcd(options: EtcdOptions): ControlBackend {
 }
 
 function checkEndpoint(endpoint: unknown): string {
-  const url = typeof endpoint === 'string' && URL.canParse(endpoint) ? new URL(endpoint) : undefined;
-  const isServer = url !== undefined && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
+  const url = typeof endpoint === 'string' ? URL.parse(endpoint) : null;
+  const isServer = url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
   if (isServer) return url.origin;
   const advice = url?.username ? ', with the options user and password' : '';
   throw new DisgoverError(

@@ -62,7 +62,7 @@ export function resolveKubernetesOptions(source: string | KubernetesOptions): Re
   if (typeof port === 'number') checkSourceInteger('kubernetes: port', port, 1, 65_535);
   else if (port !== undefined) checkLabel('port', port);
   if (typeof notReady !== 'boolean') throw bad('notReady must be true or false');
-  if (server !== undefined && !(URL.canParse(server) && /^https?:$/.test(new URL(server).protocol)))
+  if (server !== undefined && !/^https?:$/.test(URL.parse(server)?.protocol ?? ''))
     throw bad('server must be a URL of http or https');
   for (const name of ['kubeconfig', 'context'] as const)
     if (given[name] !== undefined && typeof given[name] !== 'string') throw bad(`${name} must be a string`);

@@ -132,8 +132,8 @@ async function readAuthority(path: string): Promise<string> {
 }
 
 function checkUrl(text: unknown): URL {
-  const url = typeof text === 'string' && URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined || !/^https?:$/.test(url.protocol) || url.hash !== '')
+  const url = typeof text === 'string' ? URL.parse(text) : null;
+  if (url === null || !/^https?:$/.test(url.protocol) || url.hash !== '')
     throw badSource(String(text), 'expected http://host:port/path');
   if (url.username !== '' || url.password !== '')
     throw badSource(url.href, 'credentials not allowed: give a tokenFile');

@@ -16,6 +16,10 @@ const CUT_MS = 90_000;
 const serving = ({ agents, model }: AgentScene) =>
   agents.filter(({ slot }) => !model.agentMaintenance.has(slot));
 
+/** At its next start, such an agent counts as moved to another cluster, and waits for that. */
+const hasOnlyNewSeeds = ({ world }: AgentScene, { slot, seedPorts }: Machine) =>
+  seedPorts.length > 1 && seedPorts.every((port, i) => i === slot || port !== world.machines[i]?.port);
+
 export const race: Action = async (scene, _choose, value) => {
   await calmDown(scene);
   const [writers, path] = [serving(scene), `/v1/names/race-${value}`];
@@ -109,7 +113,7 @@ export const loneSilence: Action = async (scene, choose, value) => {
 export const restartInPartition: Action = async (scene, choose, value) => {
   await calmDown(scene);
   const [host, ...others] = serving(scene);
-  const reader = choose(others);
+  const reader = choose(others.filter((one) => !hasOnlyNewSeeds(scene, one)));
   if (host === undefined || reader === undefined) return;
   const neighbour = choose([
     undefined,
