@@ -1,9 +1,9 @@
 // Refuses a put that the agent could store, but would not read as its client means it.
 
-import { DisgoverError, quote } from '../../base/errors.js';
+import { DisgoverError, quote, shown } from '../../base/errors.js';
 import { type ContactId, idOf } from '../../base/id/contact-id.js';
 import type { Contact, ContactInput } from '../../index.js';
-import { addressIn } from '../../resolve/endpoint.js';
+import { addressIn, hasBadPort } from '../../resolve/endpoint.js';
 import { misplacedAddress } from '../../resolve/misplaced-address.js';
 import type { AgentDeps } from '../deps.js';
 import { type Entity, FIELDS } from './entity.js';
@@ -26,6 +26,7 @@ export function checkMeaning(deps: Deps, { contact, isSentBack }: Entity): void 
   if (!deps.hasBuiltInArbiter) return;
   checkFields(deps, id, contact);
   checkAddress(deps, id, contact);
+  checkPort(deps, id, contact);
 }
 
 /** The fields of a stored contact pass, so that its client can go on renewing it. */
@@ -54,5 +55,15 @@ function checkAddress({ node, registry }: Deps, id: ContactId, given: ContactInp
   throw new DisgoverError(
     'BAD_FIELD',
     `${quote(field)} holds an address, but callers read only data.url, data.address and data.host: put the address to call in one of them`,
+  );
+}
+
+/** Such an instance would be listed, but DNS and the resolver would leave it out. */
+function checkPort({ registry }: Deps, id: ContactId, { service, data }: ContactInput): void {
+  if (service === undefined || !hasBadPort(data)) return;
+  if (registry.versionsOf(id).some((stored) => hasBadPort(stored.data))) return;
+  throw new DisgoverError(
+    'BAD_FIELD',
+    `data.port must be an integer up to 65535, got ${shown(Object(data).port)}`,
   );
 }

@@ -8,11 +8,15 @@ describe('a put that the agent would misread', () => {
     [{ service: 'web', data: { port: 80 }, tags: ['blue'] }, '400 ERR_UNKNOWN_FIELD'],
     [{ service: 'web', data: { ip: '10.0.0.7', port: 80 } }, '400 ERR_BAD_FIELD'],
     [{ service: 'web', data: { server: '10.0.0.7:80' } }, '400 ERR_BAD_FIELD'],
+    [{ service: 'web', data: { host: '10.0.0.7', port: 80_800 } }, '400 ERR_BAD_FIELD'],
+    [{ service: 'web', data: { port: '$PORT' } }, '400 ERR_BAD_FIELD'],
   ] as const;
   const accepted = [
     { service: 'web', data: { port: 80, server: 'nginx' } },
     { service: 'web', data: { host: '10.0.0.7', ip: '10.0.0.8' }, vectorClock: 7 },
     { data: { ip: '10.0.0.7' } },
+    { service: 'web', data: { port: '8080' } },
+    { data: { port: 'COM3' } },
   ];
 
   it(
@@ -29,7 +33,7 @@ describe('a put that the agent would misread', () => {
   it(
     'passes if the stored contact has the same fields',
     story(async ({ a }) => {
-      const body = { service: 'web', zone: 'north', data: { ip: '10.0.0.7', port: 80 } };
+      const body = { service: 'web', zone: 'north', data: { ip: '10.0.0.7', port: 'http' } };
       await a.agent.registry.put({ id: btoa('web-1'), ...body });
       expect(outcome(await put(a, 'web-1', body))).to.equal(200);
     }),
