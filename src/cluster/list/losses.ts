@@ -116,8 +116,10 @@ export class Losses {
   /** Whether a reachable member has a registration of the service. */
   #isServed(service: string): boolean {
     const { known, directory, idsOf } = this.#deps;
-    const isReachable = ({ origin, status }: Listing) =>
-      (status === 'counts' || status === 'failing') && known().get(origin)?.state !== 'suspect';
+    const isReachable = ({ origin, status }: Listing) => {
+      const state = known().get(origin)?.state;
+      return (status === 'counts' || status === 'failing') && state !== 'suspect' && state !== 'dead';
+    };
     for (const id of idsOf(service)) if (directory.listings(id).some(isReachable)) return true;
     return false;
   }
