@@ -6,8 +6,11 @@ export default {
     'conditions=disgover-source',
     'unhandled-rejections=strict',
     'disable-warning=DisgoverWarning',
-    // Simulations make much short-lived garbage. A larger young generation saves a tenth of their time.
+    // Simulations make much garbage, and a process runs the same code for many files. These settings of V8 save a fifth of the time.
+    'min-semi-space-size=64',
     'max-semi-space-size=64',
+    'initial-old-space-size=1024',
+    'no-flush-bytecode',
   ],
   require: [
     'test/support/seed.ts',

@@ -3,16 +3,22 @@
 import { expect } from 'chai';
 import { seed as first } from '../support/seed.js';
 import { sized } from '../support/size.js';
-import { titleOf } from './history.js';
+import { type History, titleOf } from './history.js';
 import { explain, type Family, run, shrink } from './runner.js';
 
-/** `seeds`: the number of histories at full size. */
+/** `seeds`: the number of histories at full size. `npm test` plays the first quarter of the steps of one. */
 export function itAgreesWithItsModel(family: Family, seeds: number, quickSeeds = 1): void {
-  for (let seed = first; seed < first + sized(quickSeeds, seeds); seed++) {
-    const history = family.historyOf(seed);
-    it(`agree with the model in history ${seed} (${titleOf(history)})${seed > first ? ' @slow' : ''}`, async () => {
+  const itAgreesIn = (title: string, history: History) =>
+    it(`agree with the model in ${title}`, async () => {
       const [kind] = (await run(family, history)).failures.keys();
       if (kind !== undefined) expect.fail(await explain(family, await shrink(family, history, kind), kind));
     }).timeout(600_000);
+
+  const whole = family.historyOf(first);
+  const steps = whole.steps.slice(0, Math.ceil(whole.steps.length / 4));
+  itAgreesIn(`the first quarter of history ${first}`, { ...whole, steps });
+  for (let seed = first; seed < first + sized(quickSeeds, seeds); seed++) {
+    const history = family.historyOf(seed);
+    itAgreesIn(`history ${seed} (${titleOf(history)}) @slow`, history);
   }
 }
