@@ -112,6 +112,7 @@ export class Handoff {
       alarms,
       heldBytes: options.heldBytes,
       isJoining: () => this.share.isFetching,
+      isDoubted: (copy) => this.#deps.contacts.screening.staleness(copy) !== undefined,
       isWanted: (contact, isFromClosingNode) => this.#isWanted(contact, isFromClosingNode),
       onQueued: (id, isFromClosingNode) => this.#forwardUnconfirmed(id, isFromClosingNode),
       takeIfHostless: (copy, isFromClosingNode, from) => this.#takeIfHostless(copy, isFromClosingNode, from),
