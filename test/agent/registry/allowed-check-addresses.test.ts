@@ -6,7 +6,11 @@ const [own, client, container, stranger] = ['192.0.2.1', '192.0.2.7', '198.51.10
 const networks = [parseCidr('198.51.100.0/24') as Cidr];
 
 describe('the policy of checks', () => {
-  const policy = new CheckPolicy({ runtime: { now: () => 0 }, networks, ownAddresses: () => [own] });
+  const policy = new CheckPolicy({
+    runtime: { now: () => 0 },
+    networks,
+    interfaces: () => ({ eth0: [{ address: own }] }),
+  });
   const targets = ['127.0.0.2', '::1', '0.0.0.0', own, client, `::ffff:${client}`, container, stranger];
   const allowedFor = (from: string | undefined) =>
     targets.filter((target) => policy.refusalOf(target, policy.remoteOf(from)) === undefined);
@@ -25,15 +29,36 @@ describe('the policy of checks', () => {
     expect(policy.refusalOf(stranger, undefined)).to.contain('checks.networks');
   });
 
-  it('follows the addresses of this machine', () => {
-    let [now, addresses] = [0, [own]];
-    const changing = new CheckPolicy({
-      runtime: { now: () => now },
-      networks: [],
-      ownAddresses: () => addresses,
-    });
+  /** A policy that has seen the address `own` on eth0, and then sees these interfaces. */
+  function afterChangeTo(changed: Record<string, { address: string }[]>): CheckPolicy {
+    let now = 0;
+    const interfaces = () => (now === 0 ? { eth0: [{ address: own }] } : changed);
+    const changing = new CheckPolicy({ runtime: { now: () => now }, networks: [], interfaces });
     expect(changing.refusalOf(own, undefined)).to.equal(undefined);
-    [now, addresses] = [1_000, []];
-    expect(changing.refusalOf(own, undefined)).to.contain(own);
+    now = 1_000;
+    return changing;
+  }
+
+  it('follows the addresses of this machine', () => {
+    const changed = afterChangeTo({ eth0: [{ address: client }] });
+    expect(changed.refusalOf(own, undefined)).to.contain(own);
+    expect(changed.refusalOf(client, undefined)).to.equal(undefined);
+  });
+
+  it('allows the address of an interface whose link is down, but takes no client from there for a local one', () => {
+    const unplugged = afterChangeTo({});
+    expect(unplugged.refusalOf(own, undefined)).to.equal(undefined);
+    expect(unplugged.remoteOf(own)).to.equal(own);
+  });
+
+  it("allows the node's address if its link has been down since the start", () => {
+    const unplugged = new CheckPolicy({
+      runtime: { now: () => 0 },
+      networks: [],
+      interfaces: () => ({}),
+      nodeHosts: [own],
+    });
+    expect(unplugged.refusalOf(own, undefined)).to.equal(undefined);
+    expect(unplugged.refusalOf(own, client)).to.contain(own);
   });
 });
