@@ -17,7 +17,7 @@ const MIB = 2 ** 20;
 const DISK = { share: 1 / 10, maxBytes: 1_024 * MIB };
 /** The most names that are reported, and the most members for each. */
 const MAX_LISTED = 5;
-const LOG_MS = 60_000;
+const LOG_MS = 5_000;
 
 /** `subject` tells the warnings of a kind apart, and stays the same when the message changes. */
 type Finding = readonly [message: string | undefined, subject?: string];
