@@ -8,7 +8,7 @@
 // mistyped. Other new agents may connect to it. It then leaves the decision to them, since only they know of further seeds.
 //
 // An agent that remembers members goes on without them after a while, because they may all be down. It first finds out which of
-// them are lost (`former-members.ts`).
+// them are lost (`former-members.ts`). A new agent beside it waits for that, and then takes its list.
 //
 // Invariant: a list that was complete once stays so. Otherwise each agent that starts would make all others unready.
 //
@@ -21,7 +21,7 @@ import { picked } from '../base/runtime/random.js';
 import type { SeedCensus } from '../base/seed-census.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
-import { awaitsList, hasStates } from '../cluster/list/runs.js';
+import { awaitsList, hasStates, remembersMembers } from '../cluster/list/runs.js';
 import { memberOf } from '../cluster/member.js';
 import type { Member } from '../cluster/members/member-list.js';
 import { isLiving } from '../cluster/members/state.js';
@@ -62,6 +62,7 @@ export class FirstList {
   /** Each DNS query asks for the readiness, so the seeds are counted only in a review. */
   #census: SeedCensus;
   #waitsUntil: number;
+  #hasMetRestarted = false;
   #isComparing = false;
   #timer: Timer | undefined;
 
@@ -95,11 +96,16 @@ export class FirstList {
         : `this agent remembers no member, and has reached ${lack}`;
       return `${cause}: check its seeds, or let it begin alone with --expect 1`;
     }
+    if (!this.#hasMetRestarted && this.#awaitsRestarted) {
+      this.#hasMetRestarted = true;
+      // That agent's own wait may have only just begun.
+      this.#waitsUntil = Math.max(this.#waitsUntil, now + 2 * WAIT_MS);
+    }
     const leftMs = this.#waitsUntil - now;
     const lack = leftMs > 0 ? (this.#whyNoCluster() ?? this.#whyNoRows()) : undefined;
     if (lack !== undefined) return `${lack} in ${Math.ceil(leftMs / 1_000)} s`;
     if (former.mayBeLost()) return 'this agent is still asking the members that it remembers';
-    rows.describe({ awaitsList: undefined });
+    rows.describe({ awaitsList: undefined, remembersMembers: undefined });
     return undefined;
   }
 
@@ -114,6 +120,11 @@ export class FirstList {
   /** Whether the agent needs no other member. */
   get #mayBeFirst(): boolean {
     return this.#ignoresFailedSeeds || this.#hasOnlyPlainPeers;
+  }
+
+  get #awaitsRestarted(): boolean {
+    if (this.#hasFormerMembers || this.#mayBeFirst) return false;
+    return this.#others().some((member) => member.state === 'alive' && remembersMembers(member));
   }
 
   get #knowsNobody(): boolean {
@@ -199,6 +210,8 @@ export class FirstList {
       return 'this agent has reached no other member yet, and goes on alone';
     if (this.#others().some((member) => member.state === 'alive' && !awaitsList(member)))
       return 'this agent waits for the list of a member that is ready, and goes on without it';
+    if (this.#awaitsRestarted)
+      return 'this agent waits for a member that has restarted, and goes on without it';
     const open = hopeful.filter(({ id }) => id === undefined || rows.members.get(id) === undefined);
     const isAsking =
       open.some(({ triedAt = Infinity }) => runtime.now() < triedAt + RESPONSE_MS) ||

@@ -15,12 +15,17 @@ import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster, Member } from '../cluster/index.js';
 import { runOf } from '../cluster/list/runs.js';
 import { LOST_MS, type Silence } from '../cluster/list/silences.js';
+import { addressOf } from '../cluster/member.js';
 import { REMEMBERED } from '../cluster/members/member-update.js';
 import { isLiving } from '../cluster/members/state.js';
+import type { SeedReport } from '../dht/join-report.js';
 import type { Contact } from '../index.js';
 import { defined } from './defined.js';
 import { whyNotAdmitted } from './refusals.js';
 import type { StoredPeer } from './store/store.js';
+
+/** The name of the source that gives the former members as seeds. */
+export const LAST_RUN = 'members of the last run';
 
 /** Members that start together have met after this time. */
 const REMEMBER_MS = 5_000;
@@ -31,6 +36,8 @@ export interface FormerMembersDeps {
   readonly cluster: Cluster;
   readonly runtime: Runtime;
   readonly rows: AgentRows;
+  /** The seeds of the last run, as `KnownSeeds` has stored them. */
+  readonly formerSeeds: readonly string[];
 }
 
 export class FormerMembers {
@@ -115,15 +122,31 @@ export class FormerMembers {
   /** Whether this is still the cluster of the last run, and all its living members have just started. */
   #isColdStart(): boolean {
     const { cluster, runtime, rows } = this.#deps;
-    const { node } = cluster;
-    const others = cluster.members().filter((member) => member.id !== node.id && isLiving(member));
-    const ids = new Set(this.#peers.map(({ id }) => id));
+    const others = cluster.members().filter((member) => member.id !== cluster.node.id && isLiving(member));
     const isNew = ({ id }: Member) =>
       (runOf(rows.members.get(id)) ?? 0) / 1_000 > wallClock(runtime) - SETTLED_MS;
-    const hasMoved =
-      others.length === 0
-        ? node.state === 'joined' || whyNotAdmitted(cluster) !== undefined
-        : 2 * others.filter(({ id }) => ids.has(id)).length <= others.length;
-    return !hasMoved && others.every(isNew);
+    return others.every(isNew) && !this.#hasMoved(others);
+  }
+
+  /**
+   * Whether the agent is in another cluster now, which a ping of its former members would join with theirs. Strangers do not
+   * show that by themselves, because they may be new agents on this side of a partition. The seeds must have led to them.
+   */
+  #hasMoved(others: readonly Member[]): boolean {
+    const { cluster, formerSeeds } = this.#deps;
+    if (others.length === 0 && whyNotAdmitted(cluster) !== undefined) return true;
+    const ids = new Set(this.#peers.map(({ id }) => id));
+    if (2 * others.filter(({ id }) => ids.has(id)).length > others.length) return false;
+    const seeds = cluster.node.bootstrap
+      .explain()
+      .seeds.filter(({ sources }) => sources.some((name) => name !== LAST_RUN));
+    const addresses = new Set([...formerSeeds, ...this.#peers.map(addressOf)]);
+    const leadsBack = ({ state, transport }: SeedReport) =>
+      state !== 'known' &&
+      state !== 'self' &&
+      addresses.has(addressOf({ id: cluster.node.id, transport } as Contact));
+    return (
+      seeds.some(({ state, id }) => state === 'known' && !ids.has(id as ContactId)) && !seeds.some(leadsBack)
+    );
   }
 }

@@ -15,7 +15,7 @@ import { isLiving } from '../cluster/members/state.js';
 import type { Contact } from '../index.js';
 import { defined } from './defined.js';
 import type { AgentDeps } from './deps.js';
-import type { FormerMembers } from './former-members.js';
+import { type FormerMembers, LAST_RUN } from './former-members.js';
 import type { KnownSeeds } from './known-seeds.js';
 import type { StoredPeer } from './store/store.js';
 
@@ -37,7 +37,7 @@ export function formerPeers(
     .map(({ id, transport }) => defined({ id, transport }) as Contact);
   if (seeds.length === 0) return undefined;
   return {
-    name: 'members of the last run',
+    name: LAST_RUN,
     fallback: recalling(
       peers.map(({ id }) => id as ContactId),
       isStarting,

@@ -96,6 +96,7 @@ export class Cluster {
       control,
       isStarting,
       awaitsList,
+      remembersMembers: (awaitsList && formerMembers.length > 0) || undefined,
     });
     this.#list = new ClusterList({
       host: () => this.#exchange.host,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Machine } from '../support/agent-machines.js';
+import { Machine } from '../support/agent-machines.js';
 import { dnsOf } from '../support/responders.js';
 import { outcome, put, remove, restart, type Story, story } from '../support/simulated-agents.js';
 
@@ -173,7 +173,7 @@ describe('an agent that restarts in a partition', () => {
 
   /** The addresses in the first response that is no 503. */
   async function firstHostsAt({ sleep }: Story, machine: Machine, service: string): Promise<string[]> {
-    for (let tenths = 0; tenths < 400 && machine.agent.whyNotReady(); tenths++) await sleep(100);
+    for (let tenths = 0; tenths < 700 && machine.agent.whyNotReady(); tenths++) await sleep(100);
     return hostsAt(machine, service);
   }
 
@@ -304,6 +304,40 @@ describe('an agent that restarts in a partition', () => {
       for (const one of [a, b])
         expect(await firstHostsAt(given, one, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
     }),
+  );
+
+  for (const delayMs of [-10_000, 0, 3_000])
+    it(
+      `keeps them beside an agent that starts ${delayMs} ms later without its data directory, and gives them to that one`,
+      halves(async (given) => {
+        const { a, b, sleep } = given;
+        await Promise.all([a.stop(), b.stop()]);
+        b.disk.flushed = [];
+        b.key++;
+        const firstHosts = async (machine: Machine, afterMs: number) => {
+          await sleep(Math.max(0, afterMs));
+          await machine.start();
+          return firstHostsAt(given, machine, 'web');
+        };
+        for (const hosts of await Promise.all([firstHosts(a, -delayMs), firstHosts(b, delayMs)]))
+          expect(hosts).to.eql(['10.0.0.1', '10.0.0.2']);
+      }),
+    );
+
+  it(
+    'keeps them beside a new agent whose only seed it is, and gives them to that one',
+    cutOff(
+      async (given) => {
+        const { world, a, b, c } = given;
+        await restart(c);
+        const newcomer = new Machine(world, 3, 'agent');
+        world.partition([a, b], [newcomer]);
+        await newcomer.start();
+        for (const one of [newcomer, c])
+          expect(await firstHostsAt(given, one, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
+      },
+      { node: (slot: number) => (slot === 3 ? { seeds: ['memory://127.1.0.3:7000'] } : {}) },
+    ),
   );
 
   it(

@@ -28,7 +28,7 @@ export interface AgentRows {
   readonly describe: (
     fields:
       | { readonly [Name in 'maintenance' | 'storeError']?: string | undefined }
-      | { awaitsList: undefined },
+      | { awaitsList: undefined; remembersMembers: undefined },
   ) => void;
   /**
    * Adds the members from before a restart as dead, if the cluster has forgotten them, and pings some of

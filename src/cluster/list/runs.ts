@@ -40,6 +40,11 @@ export function awaitsList(member: Pick<Member, 'contact'>): boolean {
   return member.contact.contact.awaitsList === true;
 }
 
+/** Whether the member is such an agent, but has stored members in its last run. It may know more than it has said so far. */
+export function remembersMembers(member: Pick<Member, 'contact'>): boolean {
+  return member.contact.contact.remembersMembers === true;
+}
+
 export interface RunsDeps {
   readonly host: () => ExtensionHost;
   readonly known: () => Pick<MemberList, 'get'>;

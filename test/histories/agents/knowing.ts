@@ -121,6 +121,8 @@ export const restartInPartition: Action = async (scene, choose, value) => {
   ]);
   const side = neighbour === undefined ? [reader] : [reader, neighbour];
   const restarting = choose([[reader], side]);
+  // Without its disk, an agent can learn the instance only from the other one, which must run on or have its own.
+  const wipeable = restarting === side ? choose(neighbour?.kind === 'agent' ? side : [neighbour]) : reader;
   const name = `across-${value}`;
   const body = { service: name, data: { address: '10.0.0.1:1' } };
   const read = async (when: string) => {
@@ -134,10 +136,9 @@ export const restartInPartition: Action = async (scene, choose, value) => {
   await scene.sleep(choose([0, 4_000, 8_000, CUT_MS]));
   for (let round = choose([1, 1, 2]); round > 0; round--) {
     for (const machine of restarting) await stop(scene, machine, choose);
-    // Without its disk, an agent can learn the instance only from the neighbour.
-    const change =
-      restarting === side || !neighbour ? 'nothing else' : choose(['nothing else', 'a new disk']);
-    await Promise.all(restarting.map((machine) => start(scene, machine, () => change as never)));
+    const isWiped = neighbour !== undefined && choose([false, true]);
+    const changeOf = (machine: Machine) => (isWiped && machine === wipeable ? 'a new disk' : 'nothing else');
+    await Promise.all(restarting.map((machine) => start(scene, machine, () => changeOf(machine) as never)));
     for (let ms = 0; ms < CUT_MS / 2; ms += 1_000) {
       await read('after a restart in a partition');
       await scene.sleep(1_000);
