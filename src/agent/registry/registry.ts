@@ -18,7 +18,6 @@ import {
   type Logger,
   type Runtime,
 } from '../../index.js';
-import { hostsOfNode } from '../../resolve/misplaced-address.js';
 import type { Store } from '../store/store.js';
 import { AgentMaintenance } from './agent-maintenance.js';
 import type { Check } from './check.js';
@@ -93,11 +92,7 @@ export class Registry implements RowListener {
     this.#rivals = new Rivals(deps.rows, deps.store.nodeIds());
     const parts = new Parts(deps.rows, this.#rivals);
     this.#parts = parts;
-    const policy = new CheckPolicy({
-      runtime: deps.runtime,
-      networks: deps.checkNetworks ?? [],
-      nodeHosts: hostsOfNode(deps.node.contact),
-    });
+    const policy = new CheckPolicy({ runtime: deps.runtime, networks: deps.checkNetworks ?? [] });
     const prober = new Prober({ ...deps, policy });
     const stamps = new Stamps(deps);
     this.#stamps = stamps;

@@ -1,16 +1,16 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { CheckPolicy } from '../../../src/agent/registry/probes/policy.js';
 import { type Cidr, parseCidr } from '../../../src/base/address/cidr.js';
+import { suiteNeeds } from '../../support/needs.js';
+import { root } from '../../support/programs.js';
 
 const [own, client, container, stranger] = ['192.0.2.1', '192.0.2.7', '198.51.100.9', '203.0.113.5'];
 const networks = [parseCidr('198.51.100.0/24') as Cidr];
 
 describe('the policy of checks', () => {
-  const policy = new CheckPolicy({
-    runtime: { now: () => 0 },
-    networks,
-    interfaces: () => ({ eth0: [{ address: own }] }),
-  });
+  const policy = new CheckPolicy({ runtime: { now: () => 0 }, networks, ownAddresses: () => [own] });
   const targets = ['127.0.0.2', '::1', '0.0.0.0', own, client, `::ffff:${client}`, container, stranger];
   const allowedFor = (from: string | undefined) =>
     targets.filter((target) => policy.refusalOf(target, policy.remoteOf(from)) === undefined);
@@ -29,36 +29,44 @@ describe('the policy of checks', () => {
     expect(policy.refusalOf(stranger, undefined)).to.contain('checks.networks');
   });
 
-  /** A policy that has seen the address `own` on eth0, and then sees these interfaces. */
-  function afterChangeTo(changed: Record<string, { address: string }[]>): CheckPolicy {
-    let now = 0;
-    const interfaces = () => (now === 0 ? { eth0: [{ address: own }] } : changed);
-    const changing = new CheckPolicy({ runtime: { now: () => now }, networks: [], interfaces });
+  it('follows the addresses of this machine', () => {
+    let [now, addresses] = [0, [own]];
+    const changing = new CheckPolicy({
+      runtime: { now: () => now },
+      networks: [],
+      ownAddresses: () => addresses,
+    });
     expect(changing.refusalOf(own, undefined)).to.equal(undefined);
-    now = 1_000;
-    return changing;
+    [now, addresses] = [1_000, []];
+    expect(changing.refusalOf(own, undefined)).to.contain(own);
+  });
+});
+
+describe('the policy of checks on a machine whose link is down @slow', () => {
+  suiteNeeds('namespaces', 'ip');
+
+  /** The addresses that a local client may check, in a network namespace after this command. */
+  async function allowedAfter(command: string): Promise<string[]> {
+    const link = 'ip link add eth0 type veth peer name unplugged && ip link set eth0 up';
+    const addresses = 'ip address add 10.77.0.3/24 dev eth0 && ip address add fd77::3/64 dev eth0 nodad';
+    const program = `
+      import { CheckPolicy } from './src/agent/registry/probes/policy.ts';
+      const policy = new CheckPolicy({ runtime: { now: () => 0 }, networks: [] });
+      const targets = ['10.77.0.3', '10.77.0.4', 'fd77::3', 'fd77::4'];
+      console.log(JSON.stringify(targets.filter((target) => !policy.refusalOf(target, undefined))));
+    `;
+    const node = [process.execPath, '--import=./tools/typescript.mjs', '--conditions=disgover-source'];
+    const script = `${link} && ${addresses} && ${command} && exec "$@"`;
+    const args = ['--net', 'sh', '-c', script, 'sh', ...node, '--input-type=module', '--eval', program];
+    return JSON.parse((await promisify(execFile)('unshare', args, { cwd: root })).stdout);
   }
 
-  it('follows the addresses of this machine', () => {
-    const changed = afterChangeTo({ eth0: [{ address: client }] });
-    expect(changed.refusalOf(own, undefined)).to.contain(own);
-    expect(changed.refusalOf(client, undefined)).to.equal(undefined);
+  it("allows the machine's addresses, and no others", async () => {
+    expect(await allowedAfter('true')).to.eql(['10.77.0.3', 'fd77::3']);
   });
 
-  it('allows the address of an interface whose link is down, but takes no client from there for a local one', () => {
-    const unplugged = afterChangeTo({});
-    expect(unplugged.refusalOf(own, undefined)).to.equal(undefined);
-    expect(unplugged.remoteOf(own)).to.equal(own);
-  });
-
-  it("allows the node's address if its link has been down since the start", () => {
-    const unplugged = new CheckPolicy({
-      runtime: { now: () => 0 },
-      networks: [],
-      interfaces: () => ({}),
-      nodeHosts: [own],
-    });
-    expect(unplugged.refusalOf(own, undefined)).to.equal(undefined);
-    expect(unplugged.refusalOf(own, client)).to.contain(own);
+  it('allows no other address if the machine may bind any', async () => {
+    const anyAddress = ['ipv4', 'ipv6'].map((ip) => `echo 1 > /proc/sys/net/${ip}/ip_nonlocal_bind`);
+    expect(await allowedAfter(anyAddress.join(' && '))).to.eql([]);
   });
 });

@@ -6,9 +6,10 @@ describe('checkNodeVersion', () => {
   it('accepts the same versions as package.json', () => {
     const { engines } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'));
     expect(engines.node).to.equal(`>=${MIN_NODE}`);
-    for (const node of ['26.0.0', '100.1.0']) checkNodeVersion({ node });
+    for (const node of ['26.4.0', '26.15.1', '100.1.0']) checkNodeVersion({ node });
+    expect(() => checkNodeVersion({ node: '26.3.9' })).to.throw('NODE_TOO_OLD');
     expect(() => checkNodeVersion({ node: '24.21.0' })).to.throw(
-      'NODE_TOO_OLD: this is Node.js 24.21.0: install 26 or later',
+      'NODE_TOO_OLD: this is Node.js 24.21.0: install 26.4 or later',
     );
   });
 

@@ -1,43 +1,31 @@
 // Decides which addresses a check may connect to. Without a rule, a client could use the agent to reach hosts
 // that it cannot reach itself.
-//
-// Node.js omits an interface whose link is down, although its addresses still lead to this machine. Local checks must pass
-// then, or an agent whose cable is pulled would drop its own services. So an interface keeps its last addresses while it is
-// missing. An agent that starts meanwhile knows at least the addresses of its node.
 
+import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type Cidr, holds } from '../../../base/address/cidr.js';
 import { isLoopback, isWildcard } from '../../../base/address/host.js';
 import { canonicalIp, parseIp } from '../../../base/address/ip.js';
-import { LatestMap } from '../../../base/runtime/latest-map.js';
 import { DisgoverError, type Runtime } from '../../../index.js';
 import { type Check, targetOf } from '../check.js';
 
 /** Reading the interfaces takes longer than a probe, so their addresses are kept for this time. */
 const INTERFACES_MS = 1_000;
-const MAX_INTERFACES = 1_024;
-
-/** The addresses of each interface, by its name. */
-type Interfaces = Readonly<Record<string, readonly { readonly address: string }[] | undefined>>;
+/** Addresses for documentation, which no machine has. */
+const NOBODY = { udp4: '198.51.100.254', udp6: '2001:db8::fffe' };
 
 export interface CheckPolicyDeps {
   readonly runtime: Pick<Runtime, 'now'>;
   /** Networks that the checks of all clients may reach. */
   readonly networks: readonly Cidr[];
-  /** The hosts at which other members reach this agent. */
-  readonly nodeHosts?: readonly string[];
-  /** Default: those of the system. */
-  readonly interfaces?: () => Interfaces;
+  /** Default: those of the system's interfaces. */
+  readonly ownAddresses?: () => readonly string[];
 }
 
 export class CheckPolicy {
   readonly #deps: CheckPolicyDeps;
-  readonly #lastAddresses = new LatestMap<string, readonly string[]>(MAX_INTERFACES);
-  /** The addresses of the interfaces that are up. Only they show that a client is local. */
-  #up: readonly string[] = [];
-  /** The addresses that a local client may check. */
-  #own = new Set<string>();
+  #own: readonly string[] = [];
   #readAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: CheckPolicyDeps) {
@@ -62,37 +50,27 @@ export class CheckPolicy {
   /** The address of a client on another machine. `undefined` for a client on this one. */
   remoteOf(client: string | undefined): string | undefined {
     const address = client && canonical(client);
-    return address === undefined || this.#isUp(address) ? undefined : address;
+    return address === undefined || this.#isOwn(address) ? undefined : address;
   }
 
   /** Why a check must not connect to an IP address, if it must not. `remote`: from `remoteOf`. */
   refusalOf(target: string, remote: string | undefined): string | undefined {
     const address = canonical(target);
-    if (remote === undefined ? this.#isUp(address) || this.#own.has(address) : address === remote)
-      return undefined;
+    if (remote === undefined ? this.#isOwn(address) : address === remote) return undefined;
     const bytes = parseIp(address);
     if (bytes && this.#deps.networks.some((network) => holds(network, bytes))) return undefined;
     return `${address} is not ${remote === undefined ? 'this machine' : `the client, ${remote},`} or in checks.networks`;
   }
 
   /** A connection to a wildcard address reaches this machine. */
-  #isUp(address: string): boolean {
+  #isOwn(address: string): boolean {
     if (isLoopback(address) || isWildcard(address)) return true;
-    if (this.#deps.runtime.now() - this.#readAt >= INTERFACES_MS) this.#read();
-    return this.#up.includes(address);
-  }
-
-  #read(): void {
-    const { runtime, interfaces = systemInterfaces, nodeHosts = [] } = this.#deps;
-    const up = interfaces();
-    for (const [name, all = []] of Object.entries(up))
-      this.#lastAddresses.set(
-        name,
-        all.map(({ address }) => address),
-      );
-    this.#up = addressesIn(up);
-    this.#own = new Set([...nodeHosts.map(canonical), ...[...this.#lastAddresses].flatMap(([, all]) => all)]);
-    this.#readAt = runtime.now();
+    const { runtime, ownAddresses = interfaceAddresses } = this.#deps;
+    if (runtime.now() - this.#readAt >= INTERFACES_MS) {
+      this.#own = ownAddresses();
+      this.#readAt = runtime.now();
+    }
+    return this.#own.includes(address) || isAssigned(address);
   }
 }
 
@@ -100,19 +78,32 @@ function canonical(address: string): string {
   return canonicalIp(address) ?? address;
 }
 
+/**
+ * Node.js lists no interface whose link is down, although its addresses still lead to this machine. Checks of them must
+ * pass, or an agent whose cable is pulled would drop its own services. Only the machine's own addresses can be bound, unless it
+ * allows any, as with `ip_nonlocal_bind`.
+ */
+function isAssigned(address: string): boolean {
+  const type = isIP(address) === 6 ? 'udp6' : 'udp4';
+  const canBind = (one: string) => {
+    const socket = createSocket(type);
+    try {
+      socket.bindSync({ address: one });
+      return true;
+    } catch {
+      return false;
+    } finally {
+      socket.close();
+    }
+  };
+  return canBind(address) && !canBind(NOBODY[type]);
+}
+
 export function interfaceAddresses(): readonly string[] {
-  return addressesIn(systemInterfaces());
-}
-
-function addressesIn(interfaces: Interfaces): readonly string[] {
-  return Object.values(interfaces).flatMap((all = []) => all.map(({ address }) => address));
-}
-
-function systemInterfaces(): Interfaces {
   try {
-    return networkInterfaces();
+    return Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   } catch {
     // A sandbox may forbid netlink sockets. Only loopback is known then.
-    return {};
+    return [];
   }
 }
