@@ -3,7 +3,7 @@
 import { DisgoverError, quote, shown } from '../../base/errors.js';
 import { type ContactId, idOf } from '../../base/id/contact-id.js';
 import type { Contact, ContactInput } from '../../index.js';
-import { addressIn, hasBadPort } from '../../resolve/endpoint.js';
+import { addressIn, endpointOf, hasBadPort } from '../../resolve/endpoint.js';
 import { misplacedAddress } from '../../resolve/misplaced-address.js';
 import type { AgentDeps } from '../deps.js';
 import { type Entity, FIELDS } from './entity.js';
@@ -59,8 +59,10 @@ function checkAddress({ node, registry }: Deps, id: ContactId, given: ContactInp
 }
 
 /** Such an instance would be listed, but DNS and the resolver would leave it out. */
-function checkPort({ registry }: Deps, id: ContactId, { service, data }: ContactInput): void {
+function checkPort({ node, registry }: Deps, id: ContactId, { service, data }: ContactInput): void {
   if (service === undefined || !hasBadPort(data)) return;
+  // The port in a URL takes precedence.
+  if (endpointOf({ id, data, transport: node.contact.transport } as Contact) !== undefined) return;
   if (registry.versionsOf(id).some((stored) => hasBadPort(stored.data))) return;
   throw new DisgoverError(
     'BAD_FIELD',

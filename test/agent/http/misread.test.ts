@@ -16,6 +16,7 @@ describe('a put that the agent would misread', () => {
     { service: 'web', data: { host: '10.0.0.7', ip: '10.0.0.8' }, vectorClock: 7 },
     { data: { ip: '10.0.0.7' } },
     { service: 'web', data: { port: '8080' } },
+    { service: 'web', data: { url: 'http://10.0.0.7:8080', port: 'http' } },
     { data: { port: 'COM3' } },
   ];
 
