@@ -101,6 +101,7 @@ export class FormerMembers {
   #settle(): void {
     this.#asking = undefined;
     this.#peers = [];
+    this.#deps.rows.directory.spare([]);
     this.onSettled();
   }
 
@@ -109,7 +110,7 @@ export class FormerMembers {
     const { runtime, rows } = this.#deps;
     const now = wallClock(runtime);
     const silences = this.awaited
-      .filter(({ id, hasLeft, hasDied }) => !hasLeft && !hasDied && !rows.isRefusing(id))
+      .filter(({ id, wasAlive, lostAt }) => (wasAlive || lostAt !== undefined) && !rows.isRefusing(id))
       .map(({ id, lostAt = now }) => ({
         id: id as ContactId,
         ageMs: Math.max(0, now - lostAt),
@@ -141,12 +142,15 @@ export class FormerMembers {
       .explain()
       .seeds.filter(({ sources }) => sources.some((name) => name !== LAST_RUN));
     const addresses = new Set([...formerSeeds, ...this.#peers.map(addressOf)]);
-    const leadsBack = ({ state, transport }: SeedReport) =>
-      state !== 'known' &&
-      state !== 'self' &&
+    const isAsBefore = ({ transport }: SeedReport) =>
       addresses.has(addressOf({ id: cluster.node.id, transport } as Contact));
-    return (
-      seeds.some(({ state, id }) => state === 'known' && !ids.has(id as ContactId)) && !seeds.some(leadsBack)
-    );
+    const leadsBack = (seed: SeedReport) =>
+      seed.state !== 'known' && seed.state !== 'self' && isAsBefore(seed);
+    // A seed may be a plain node, which was never a member.
+    const isStranger = (seed: SeedReport) =>
+      seed.state === 'known' &&
+      !ids.has(seed.id as ContactId) &&
+      (others.some(({ id }) => id === seed.id) || !isAsBefore(seed));
+    return seeds.some(isStranger) && !seeds.some(leadsBack);
   }
 }

@@ -75,7 +75,7 @@ export function keepPeers(deps: Deps, rows: AgentRows, former: FormerMembers, se
     const silence = state === 'dead' ? rows.silences.get(id as ContactId) : undefined;
     const ending = silence?.isLost
       ? { lostAt: Math.round(wallClock(runtime) - silence.ageMs) }
-      : { hasLeft: state === 'left' || undefined, hasDied: state === 'dead' || undefined };
+      : { hasLeft: state === 'left' || undefined, wasAlive: isLiving({ state }) || undefined };
     return defined({ id, transport, tags, roles, ...ending }) as StoredPeer;
   };
   const keep = () => {

@@ -200,6 +200,7 @@ export class Cluster {
     });
     localViewOf(node).knowServices((name) => this.#serviceList.get(name).instances);
     this.#admissions.start(store, directory.load());
+    directory.spare(formerMembers);
     this.#ownRows = new OwnRows({
       origin: contact.id,
       directory,

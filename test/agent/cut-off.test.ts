@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Machine } from '../support/agent-machines.js';
 import { dnsOf } from '../support/responders.js';
-import { outcome, put, remove, restart, type Story, story } from '../support/simulated-agents.js';
+import { outcome, plainNode, put, remove, restart, type Story, story } from '../support/simulated-agents.js';
 
 const instance = (service: string, host: string, more = {}) => ({
   service,
@@ -337,6 +337,40 @@ describe('an agent that restarts in a partition', () => {
           expect(await firstHostsAt(given, one, 'web')).to.eql(['10.0.0.1', '10.0.0.2']);
       },
       { node: (slot: number) => (slot === 3 ? { seeds: ['memory://127.1.0.3:7000'] } : {}) },
+    ),
+  );
+
+  it(
+    "keeps a program's instance beside a program that restarts too",
+    story(async (given) => {
+      const { world, a, b, c, sleep } = given;
+      const [near, far] = [await world.add('program'), await world.add('program')];
+      await far.cluster.services.register('web', { data: { host: '10.0.0.2', port: 80 } });
+      await sleep(20_000);
+      world.partition([a, b, far], [c, near]);
+      await sleep(30_000);
+      await Promise.all([c.stop(), near.stop()]);
+      await near.start();
+      await c.start();
+      expect(await firstHostsAt(given, c, 'web')).to.eql(['10.0.0.2']);
+    }),
+  );
+
+  it(
+    'keeps them if its only seed is a plain node on its side',
+    story(
+      async (given) => {
+        const { world, a, b, sleep } = given;
+        await plainNode(world, a);
+        const d = await world.add();
+        await put(a, 'web-1', instance('web', '10.0.0.1'));
+        await sleep(20_000);
+        world.group.cutOff([a.host, b.host, given.c.host], { from: [d.host, '127.1.2.1'] });
+        await sleep(30_000);
+        await restart(d);
+        expect(await firstHostsAt(given, d, 'web')).to.eql(['10.0.0.1']);
+      },
+      { node: (slot) => (slot === 3 ? { seeds: ['memory://127.1.2.1:7000'] } : {}) },
     ),
   );
 

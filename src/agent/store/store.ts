@@ -25,11 +25,11 @@ export interface LegacyRecord {
   readonly check?: Check | undefined;
 }
 
-/** Another member. It was alive or suspect, unless one of these fields is present. */
+/** Another member. Without any of these fields it was dead and not lost, or an earlier release has stored it. */
 export interface StoredPeer extends Contact {
   readonly hasLeft?: true;
-  /** It was dead, and not lost. */
-  readonly hasDied?: true;
+  /** It was alive or suspect. */
+  readonly wasAlive?: true;
   /** It was lost, and had died at this time, in milliseconds since the Unix epoch. */
   readonly lostAt?: number;
 }

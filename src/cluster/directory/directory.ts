@@ -55,6 +55,7 @@ export class Directory {
   readonly #loaded = new Set<ContactId>();
   // Agents that are no longer members, and since when. Bounded by clusterLimits.retiredOrigins.
   readonly #retired = new Map<ContactId, number>();
+  #spared: ReadonlySet<ContactId> = new Set();
   readonly #digest = new Uint8Array(DIGEST_BYTES);
   #size = 0;
   #hiddenSize = 0;
@@ -81,13 +82,20 @@ export class Directory {
     return unconfirmed;
   }
 
-  /**
-   * Call it after a comparison. Retires stored origins that are not members. Unless `isComplete`, the other side has
-   * just started too, and they may be members behind a partition. Then the rows of programs are also kept.
-   */
-  settle(isKnown: (origin: ContactId) => boolean, isComplete = true): void {
-    for (const id of this.#loaded) if (id !== CONTROL && !isKnown(id)) this.retire(id, !isComplete);
+  /** Call it when all members are known. Retires stored origins that are not members. */
+  settle(isKnown: (origin: ContactId) => boolean): void {
+    for (const id of this.#loaded) if (id !== CONTROL && !isKnown(id)) this.retire(id);
     this.#loaded.clear();
+  }
+
+  /**
+   * Keeps all rows of these origins, even if they are retired, until the next call. After a restart, members that
+   * nobody here knows may be behind a partition.
+   */
+  spare(origins: readonly ContactId[]): void {
+    const before = this.#spared;
+    this.#spared = new Set(origins);
+    for (const id of before) if (this.#retired.has(id)) this.retire(id);
   }
 
   /** Number of rows, including those of hidden origins. */
@@ -201,13 +209,15 @@ export class Directory {
    * other members: the agent may return with its records, so a delete or a move must still be able to find
    * them.
    */
-  retire(id: ContactId, keepsRows = false): void {
+  retire(id: ContactId): void {
     const origin = this.#origins.get(id);
-    if (origin === undefined || !(origin.hasStates || keepsRows) || origin.size === 0) return this.forget(id);
+    if (origin === undefined || !(origin.hasStates || this.#spared.has(id)) || origin.size === 0)
+      return this.forget(id);
     const now = this.#deps.now();
     this.#toggle(origin);
     this.#retired.set(id, now);
     this.#inOrder = undefined;
+    if (this.#spared.size > 0) return;
     for (const [oldest, since] of this.#retired)
       if (this.#retired.size > clusterLimits.retiredOrigins || now - since > clusterLimits.rowTombstoneMs)
         this.forget(oldest);

@@ -290,7 +290,7 @@ export class AntiEntropy {
     const partner = members.list.get(contact.id);
     const isReady = partner !== undefined && !awaitsList(partner);
     // Both sides now know the same members, including those that ended within the last day.
-    directory.settle((origin) => members.list.get(origin) !== undefined, isReady);
+    directory.settle((origin) => members.list.get(origin) !== undefined);
     if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#spared = undefined;
     else await this.#turns.run('rows', () => this.#takeRows(contact, count));
     if (isReady && !this.hasComparedWithReady) await this.#takeSilences(contact, count);

@@ -15,7 +15,7 @@ import type { OwnRows } from './own-rows.js';
 
 export interface AgentRows {
   readonly host: NodeExtensionHost;
-  readonly directory: Pick<Directory, 'find' | 'isMerge' | 'listings' | 'origin'>;
+  readonly directory: Pick<Directory, 'find' | 'isMerge' | 'listings' | 'origin' | 'spare'>;
   readonly members: Pick<MemberList, 'get' | 'living' | 'size' | typeof Symbol.iterator>;
   readonly own: Pick<OwnRows, 'draft' | 'set'>;
   readonly rules: Pick<
@@ -32,9 +32,9 @@ export interface AgentRows {
   ) => void;
   /**
    * Adds the members from before a restart as dead, if the cluster has forgotten them, and pings some of
-   * them, or all of `asked` if it has any. Resolves when the pings have ended.
+   * them, or all of `asked` if it has any. Resolves after at most the interval of probes.
    */
-  readonly remember: (members: readonly Contact[], asked: readonly ContactId[]) => Promise<void>;
+  readonly remember: (members: readonly Contact[], asked: readonly ContactId[]) => Promise<unknown>;
   /** Whether the member's process has ended for certain. */
   readonly isRefusing: (member: ContactId) => boolean;
   /** Why the last pings of some members have failed. */

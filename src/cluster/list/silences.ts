@@ -48,6 +48,7 @@ export class Silences {
   readonly #lost = new Set<ContactId>();
   /** Runs while some members are lost, although most are alive. */
   #returnTimer: Timer | undefined;
+  #isStopped = false;
 
   constructor(deps: SilencesDeps) {
     this.#deps = deps;
@@ -88,6 +89,7 @@ export class Silences {
 
   /** Takes over silences that this process has not seen begin. What it knows itself takes precedence. */
   inherit(silences: readonly Silence[]): void {
+    if (this.#isStopped) return;
     const { list } = this.#deps.members();
     const isNews = ({ id, ageMs, isLost }: Silence) =>
       list.get(id)?.state === 'dead' &&
@@ -105,6 +107,7 @@ export class Silences {
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#returnTimer?.cancel();
     for (const { timer } of this.#silent.values()) timer.cancel();
   }

@@ -21,6 +21,8 @@ import { Suspicions } from './suspicions.js';
 
 /** Time between two pings of dead members. They let separated halves of a cluster find each other again. */
 const RETRY_MS = 10_000;
+/** Pings of dead members at a time. Silent ones must leave room for other dials. */
+const MAX_RECALLS = 16;
 /** Average number of members that probe a suspect at once when they hear of the suspicion. */
 const CONFIRMING = 3;
 /** The timeout of an indirect probe. The asking member needs the result before its own period ends. */
@@ -170,19 +172,30 @@ export class Members {
     return picked(this.#deps.runtime, dead, count).map(({ contact }) => contact.id);
   }
 
-  /** Pings dead members. They may be alive in a separated part of the network. Resolves when all pings have ended. */
-  async recall(ids: readonly ContactId[]): Promise<void> {
-    const { network, probeMs, onRefusing } = this.#deps;
-    const recall = async ({ contact }: Member) => {
-      // The ping carries the update that the member is dead, and its answer refutes it.
-      const end = await new Promise((resolve) =>
-        network.ping(contact, { timeoutMs: probeMs, isAnew: false }, resolve),
-      );
-      if (end !== 'refused' || this.#list.get(contact.id)?.state !== 'dead') return;
-      this.#refusing.add(contact.id);
-      onRefusing();
+  /**
+   * Pings dead members, a few at a time. They may be alive in a separated part of the network. Resolves after the last
+   * ping, or after the interval of probes. Further pings then go on.
+   */
+  recall(ids: readonly ContactId[]): Promise<unknown> {
+    const queue = ids.values();
+    const work = async () => {
+      for (const id of queue) await this.#recall(id);
     };
-    await Promise.all(ids.flatMap((id) => this.#list.get(id) ?? []).map(recall));
+    const all = Promise.all(Array.from({ length: Math.min(ids.length, MAX_RECALLS) }, work));
+    return ids.length > MAX_RECALLS ? Promise.race([all, this.#alarms.sleep(this.#deps.probeMs)]) : all;
+  }
+
+  async #recall(id: ContactId): Promise<void> {
+    const { network, probeMs, onRefusing } = this.#deps;
+    const member = this.#list.get(id);
+    if (member?.state !== 'dead') return;
+    // The ping carries the update that the member is dead, and its answer refutes it.
+    const end = await new Promise((resolve) =>
+      network.ping(member.contact, { timeoutMs: probeMs, isAnew: false }, resolve),
+    );
+    if (end !== 'refused' || this.#list.get(id)?.state !== 'dead') return;
+    this.#refusing.add(id);
+    onRefusing();
   }
 
   /** Makes all members forget one that has ended. Returns false if it lives or is unknown. */
