@@ -123,7 +123,7 @@ export class FirstList {
   }
 
   get #awaitsRestarted(): boolean {
-    if (this.#hasFormerMembers || this.#mayBeFirst) return false;
+    if (this.#hasFormerMembers || this.#ignoresFailedSeeds) return false;
     return this.#others().some((member) => member.state === 'alive' && remembersMembers(member));
   }
 

@@ -13,7 +13,7 @@ import { mark } from '../base/mark.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster, Member } from '../cluster/index.js';
-import { runOf } from '../cluster/list/runs.js';
+import { awaitsList, runOf } from '../cluster/list/runs.js';
 import { LOST_MS, type Silence } from '../cluster/list/silences.js';
 import { addressOf } from '../cluster/member.js';
 import { REMEMBERED } from '../cluster/members/member-update.js';
@@ -124,8 +124,11 @@ export class FormerMembers {
   #isColdStart(): boolean {
     const { cluster, runtime, rows } = this.#deps;
     const others = cluster.members().filter((member) => member.id !== cluster.node.id && isLiving(member));
-    const isNew = ({ id }: Member) =>
-      (runOf(rows.members.get(id)) ?? 0) / 1_000 > wallClock(runtime) - SETTLED_MS;
+    const isNew = ({ id }: Member) => {
+      const member = rows.members.get(id);
+      // The first test needs no clocks that agree.
+      return (member && awaitsList(member)) || (runOf(member) ?? 0) / 1_000 > wallClock(runtime) - SETTLED_MS;
+    };
     return others.every(isNew) && !this.#hasMoved(others);
   }
 
