@@ -5,7 +5,8 @@
 // silent or refuse, behind which a running cluster could be.
 //
 // An agent that remembers no member and has reached none of its seeds waits without a time limit, because they may be
-// mistyped. Other new agents may connect to it. It then leaves the decision to them, since only they know of further seeds.
+// mistyped. Programs that join through it change nothing. Other new agents may connect to it. It then leaves the decision to
+// them, since only they know of further seeds.
 //
 // An agent that remembers members goes on without them after a while, because they may all be down. It first finds out which of
 // them are lost (`former-members.ts`). A new agent beside it waits for that, and then takes its list.
@@ -71,9 +72,16 @@ export class FirstList {
     this.#deps = deps;
     this.#hasFormerMembers = former.count > 0;
     this.#ignoresFailedSeeds = expectsNone;
-    this.#hasOnlyPlainPeers =
-      cluster.node.state === 'joined' && cluster.members().length === 1 && !this.#hasFormerMembers;
     this.#census = this.#seeds.census();
+    // A peer that has connected by itself says nothing about the seeds.
+    const lacksNoSeed =
+      this.#census.hasReachedSeed ||
+      cluster.node.bootstrap.explain().seeds.every(({ state }) => state === 'self');
+    this.#hasOnlyPlainPeers =
+      cluster.node.state === 'joined' &&
+      lacksNoSeed &&
+      cluster.members().length === 1 &&
+      !this.#hasFormerMembers;
     this.#waitsUntil = runtime.now() + WAIT_MS;
     this.#review();
   }
@@ -178,7 +186,7 @@ export class FirstList {
   /** Gossip may say that a member is ready before it brings that member's list. */
   async #compareWithReadyMember(): Promise<void> {
     const { runtime, rows } = this.#deps;
-    const ready = this.#others().filter((member) => member.state === 'alive' && !awaitsList(member));
+    const ready = this.#others().filter((member) => member.state === 'alive' && rows.isReady(member));
     const [member] = picked(runtime, ready, 1);
     if (member === undefined || this.#isComparing) return;
     this.#isComparing = true;
@@ -208,7 +216,7 @@ export class FirstList {
       return `the source ${awaitedSource} has not answered yet, and this agent goes on without it`;
     if (!hasMembers && !this.#mayBeFirst)
       return 'this agent has reached no other member yet, and goes on alone';
-    if (this.#others().some((member) => member.state === 'alive' && !awaitsList(member)))
+    if (this.#others().some((member) => member.state === 'alive' && rows.isReady(member)))
       return 'this agent waits for the list of a member that is ready, and goes on without it';
     if (this.#awaitsRestarted)
       return 'this agent waits for a member that has restarted, and goes on without it';

@@ -245,6 +245,7 @@ export class Cluster {
       vet,
       hasCompared: () => antiEntropy.hasCompared,
       hasComparedWithReady: () => antiEntropy.hasComparedWithReady,
+      isReady: (member) => antiEntropy.isReady(member),
       compareWith: (member) => antiEntropy.with(member),
       compareWithSeveral: () => antiEntropy.withSeveral(node.snapshot().nodes),
       isInGrace: () => [contact.id, formerId].some((id) => id && this.#list.runs.graces.running(id)),

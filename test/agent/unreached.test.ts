@@ -41,6 +41,35 @@ describe('a new agent whose seed is down', () => {
       expect(outcome(await agent.ask('GET', '/v1/names/db'))).to.equal(200);
     }),
   );
+
+  for (const when of ['during', 'after'])
+    it(
+      `is not made ready by a program that joins through it ${when} its start`,
+      withSeeds(async (world, seeds) => {
+        seeds[0] = [addressOf(2)];
+        seeds[1] = [addressOf(0)];
+        const starting = world.add();
+        if (when === 'after') await starting;
+        const [agent, program] = await Promise.all([starting, world.add('program')]);
+        await world.runtime.sleep(120_000);
+        expect(program.cluster.members()).to.have.length(2);
+        expect(outcome(await agent.ask('GET', '/v1/services/web'))).to.equal('503 ERR_NOT_READY');
+        await world.add();
+        await world.runtime.sleep(70_000);
+        expect(outcome(await agent.ask('GET', '/v1/services/web'))).to.equal(200);
+      }),
+    );
+});
+
+describe('a new agent whose seed is a program', () => {
+  it(
+    'is ready at once, although its cluster has no other agent',
+    withSeeds(async (world, seeds) => {
+      seeds[1] = [addressOf(0), addressOf(2)];
+      await world.add('program');
+      expect(outcome(await (await world.add()).ask('GET', '/v1/services/web'))).to.equal(200);
+    }),
+  );
 });
 
 describe('an agent whose seeds are all new', () => {

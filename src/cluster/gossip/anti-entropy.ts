@@ -16,7 +16,7 @@ import { CONTROL } from '../directory/control-origin.js';
 import type { Directory } from '../directory/directory.js';
 import type { Grace } from '../list/graces.js';
 import type { RowRules } from '../list/row-rules.js';
-import { awaitsList, type Runs } from '../list/runs.js';
+import { awaitsList, hasStates, type Runs } from '../list/runs.js';
 import type { Silences } from '../list/silences.js';
 import type { KnownMembers, Member } from '../members/member-list.js';
 import { NEIGHBOURS } from '../members/neighbours.js';
@@ -61,6 +61,8 @@ export interface AntiEntropyDeps {
   readonly rules: RowRules;
   readonly runs: Pick<Runs, 'graces' | 'onCompared'>;
   readonly silences?: Pick<Silences, 'after' | 'inherit'> | undefined;
+  /** Whether this node has known the member before its restart, or has reached it as a seed. */
+  readonly isExpected?: (member: ContactId) => boolean;
   /** Whether the peer is a guest, with which no lists are exchanged. */
   readonly isGuest?: (peer: ContactId) => boolean;
   /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
@@ -76,7 +78,7 @@ export class AntiEntropy {
   readonly tombstones: TombstoneSync;
   /** Whether a comparison has succeeded. */
   hasCompared = false;
-  /** Whether one has succeeded with a member that did not wait for the list itself. */
+  /** Whether one has succeeded with a member that is ready, in the sense of `isReady`. */
   hasComparedWithReady = false;
   readonly #deps: AntiEntropyDeps;
   // At most one comparison per member.
@@ -144,6 +146,18 @@ export class AntiEntropy {
     const { list } = this.#deps.members;
     const id = this.#partners.next((id) => this.#isPartner(id));
     return id && list.get(id)?.contact;
+  }
+
+  /**
+   * Whether the member's list is that of this node's cluster. An agent says so itself. A program does not, and may have no more
+   * than this node has just given it. So it counts only if this node has expected it, or if some other agent is or was ready.
+   */
+  isReady(member: Member): boolean {
+    const { members, isExpected } = this.#deps;
+    if (hasStates(member)) return !awaitsList(member);
+    const isReadyAgent = (other: Member) =>
+      other.contact.id !== members.me.contact.id && hasStates(other) && !awaitsList(other);
+    return isExpected?.(member.contact.id) === true || Iterator.from(members.list).some(isReadyAgent);
   }
 
   #isPartner(id: ContactId): boolean {
@@ -288,7 +302,7 @@ export class AntiEntropy {
     if ((await place?.()) === false) return false;
     if (wasHeldBack) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
     const partner = members.list.get(contact.id);
-    const isReady = partner !== undefined && !awaitsList(partner);
+    const isReady = partner !== undefined && this.isReady(partner);
     // Both sides now know the same members, including those that ended within the last day.
     directory.settle((origin) => members.list.get(origin) !== undefined);
     if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#spared = undefined;

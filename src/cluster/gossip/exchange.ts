@@ -348,6 +348,7 @@ export class Exchange implements Extension {
 
   #createAntiEntropy(): AntiEntropy {
     const { alarms, host, members, directory, runs } = this;
+    const { ties } = this.#deps;
     return new AntiEntropy({
       alarms,
       host,
@@ -356,6 +357,8 @@ export class Exchange implements Extension {
       runs,
       rules: this.#list.rules,
       silences: this.#list.silences,
+      isExpected: (member) =>
+        ties.formerMembers.includes(member) || ties.answeredSeeds().some(({ id }) => id === member),
       isGuest: (peer) => this.gate.isGuest(peer),
       hear: (peer, items) => this.inbox.learn(peer, items),
       onRemembered: this.#deps.onRemembered,

@@ -10,7 +10,7 @@ import type { Listing } from '../directory/merged-contacts.js';
 import type { Turns } from '../gossip/turns.js';
 import type { RowRules } from '../list/row-rules.js';
 import type { Silences } from '../list/silences.js';
-import type { MemberList } from '../members/member-list.js';
+import type { Member, MemberList } from '../members/member-list.js';
 import type { OwnRows } from './own-rows.js';
 
 export interface AgentRows {
@@ -43,8 +43,10 @@ export interface AgentRows {
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Whether this member has once had the whole list of another one. */
   readonly hasCompared: () => boolean;
-  /** Whether it has had that of a member which did not wait for the list itself. */
+  /** Whether it has had that of a member which is ready. */
   readonly hasComparedWithReady: () => boolean;
+  /** Whether a member has the list of the cluster. */
+  readonly isReady: (member: Member) => boolean;
   /** Resolves when the comparison has succeeded or failed. */
   readonly compareWith: (member: EncodedContact) => Promise<unknown>;
   /** Compares the lists with several other members. */

@@ -18,6 +18,8 @@ export interface StartHistory extends History<Start> {
    */
   readonly seeds: 'addresses' | 'slow' | 'long' | 'ready';
   readonly isMinuteApart: boolean;
+  /** Whether a program joins through each agent whose seeds lead to nobody. */
+  readonly hasPrograms?: boolean;
   /** The option of the new agents. */
   readonly expect?: number;
 }
@@ -40,6 +42,7 @@ export function historyOf(seed: number): StartHistory {
     machines,
     seeds: choose(['addresses', 'addresses', 'slow', 'long', 'ready', 'ready']),
     isMinuteApart,
+    hasPrograms: seed % 2 === 0,
     ...(expect !== undefined && { expect }),
     conditions: { closedPorts: choose(['refused', 'refused', 'silent']) },
     steps: numbered(seed, steps),

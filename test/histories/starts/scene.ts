@@ -11,6 +11,8 @@ export const SOURCE_FAILS_MS = 10_000;
 export const SLOW_SOURCE_MS = 7_000;
 const UNUSED_ADDRESSES = Array.from({ length: 150 }, (_, i) => `memory://127.2.0.${i + 1}:7000`);
 const DNS_TTL_MS = 5_000;
+/** A program has the slot of its agent, plus this number. */
+const PROGRAM_SLOTS = 100;
 
 const MISSING_FILE: BootstrapSource = {
   name: 'file /etc/disgover/seeds',
@@ -33,6 +35,7 @@ export interface Newcomer {
 export class StartScene extends Scene<StartHistory, Machine> {
   readonly newcomers = new Map<Machine, Newcomer>();
   readonly #world: AgentMachines;
+  readonly #programs: Machine[] = [];
 
   constructor(history: StartHistory, print?: Print) {
     super(history, print);
@@ -64,6 +67,10 @@ export class StartScene extends Scene<StartHistory, Machine> {
     if (kind === 'blocked port')
       this.runtime.setTimer(0, () => this.network.listeners.delete(`${machine.host}:${machine.port}`));
     await machine.start();
+    if (this.history.hasPrograms && (kind === 'mistyped seed' || kind === 'missing seed file')) {
+      this.#programs.push(new Machine(this.#world, PROGRAM_SLOTS + slot, 'program'));
+      await this.#programs.at(-1)?.start();
+    }
     return newcomer;
   }
 
@@ -82,7 +89,11 @@ export class StartScene extends Scene<StartHistory, Machine> {
   }
 
   async stopAll(): Promise<void> {
-    await Promise.all(this.#world.machines.filter(({ isUp }) => isUp).map((machine) => machine.stop()));
+    await Promise.all(
+      [...this.#world.machines, ...this.#programs]
+        .filter(({ isUp }) => isUp)
+        .map((machine) => machine.stop()),
+    );
   }
 
   protected nameOf({ slot }: Machine): string {
@@ -91,6 +102,8 @@ export class StartScene extends Scene<StartHistory, Machine> {
 
   #optionsOf(slot: number): Partial<DisgoverOptions> {
     const { machines } = this.#world;
+    if (slot >= PROGRAM_SLOTS)
+      return { secret: secretOf('start'), seeds: [addressOf(machines[slot - PROGRAM_SLOTS] as Machine)] };
     const newcomer = this.newcomers.get(machines[slot] as Machine);
     if (newcomer === undefined)
       return { secret: secretOf('start'), seeds: this.running.slice(0, 1).map(addressOf) };
