@@ -134,7 +134,8 @@ export class FormerMembers {
 
   /**
    * Whether the agent is in another cluster now, which a ping of its former members would join with theirs. Strangers do not
-   * show that by themselves, because they may be new agents on this side of a partition. The seeds must have led to them.
+   * show that by themselves, because they may be new agents on this side of a partition. A seed at a new address must have
+   * led to them, and no other seed may lead back.
    */
   #hasMoved(others: readonly Member[]): boolean {
     const { cluster, formerSeeds } = this.#deps;
@@ -147,13 +148,10 @@ export class FormerMembers {
     const addresses = new Set([...formerSeeds, ...this.#peers.map(addressOf)]);
     const isAsBefore = ({ transport }: SeedReport) =>
       addresses.has(addressOf({ id: cluster.node.id, transport } as Contact));
+    const isStranger = (seed: SeedReport) =>
+      seed.state === 'known' && !ids.has(seed.id as ContactId) && !isAsBefore(seed);
     const leadsBack = (seed: SeedReport) =>
       seed.state !== 'known' && seed.state !== 'self' && isAsBefore(seed);
-    // A seed may be a plain node, which was never a member.
-    const isStranger = (seed: SeedReport) =>
-      seed.state === 'known' &&
-      !ids.has(seed.id as ContactId) &&
-      (others.some(({ id }) => id === seed.id) || !isAsBefore(seed));
     return seeds.some(isStranger) && !seeds.some(leadsBack);
   }
 }

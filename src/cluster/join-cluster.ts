@@ -47,6 +47,8 @@ export type ClusterOptions = JoinOptions<Cluster>;
 /** What an agent has stored about its last run, that is, about the process before its restart. */
 export interface LastRun {
   readonly formerMembers?: readonly ContactId[];
+  /** Whether all of the agent's seeds have been replaced. It then has no former members. */
+  readonly hasNewSeeds?: boolean;
   /** It differs from the node's id if the agent has a new key. */
   readonly formerId?: ContactId | undefined;
 }
@@ -77,7 +79,7 @@ export class Cluster {
     node: Disgover,
     options: ClusterOptions,
     agent?: (rows: AgentRows) => RowListener,
-    { formerMembers = [], formerId }: LastRun = {},
+    { formerMembers = [], hasNewSeeds = false, formerId }: LastRun = {},
   ) {
     const { performs = [], requires = [], needs = [], tags = {}, automatic = true, store } = options;
     const { probeMs = 1_000, compareMs = 30_000 } = options;
@@ -158,7 +160,7 @@ export class Cluster {
       compareMs,
       list: this.#list,
       hasStates: agent !== undefined,
-      ties: { formerMembers, answeredSeeds },
+      ties: { formerMembers, hasNewSeeds, answeredSeeds },
       extend: (extension) => attach(node, extension),
       onMember: (member, before) => {
         this.#agent?.onMember(((member ?? before) as NonNullable<typeof member>).contact.id);

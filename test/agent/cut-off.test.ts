@@ -357,6 +357,27 @@ describe('an agent that restarts in a partition', () => {
   );
 
   it(
+    'keeps them if its only seed restarts without its data directory',
+    story(
+      async (given) => {
+        const { world, a, b, c, sleep } = given;
+        const d = await world.add();
+        await put(d, 'web-1', instance('web', '10.0.0.1'));
+        await sleep(20_000);
+        world.partition([a, b], [c, d]);
+        await sleep(30_000);
+        await Promise.all([a.stop(), b.stop()]);
+        a.disk.flushed = [];
+        a.key++;
+        await a.start();
+        await b.start();
+        expect(await firstHostsAt(given, b, 'web')).to.eql(['10.0.0.1']);
+      },
+      { node: (slot) => ({ seeds: slot === 0 ? [] : ['memory://127.1.0.1:7000'] }) },
+    ),
+  );
+
+  it(
     'keeps them if its only seed is a plain node on its side',
     story(
       async (given) => {

@@ -73,12 +73,15 @@ describe('a new agent whose seed is a program', () => {
 });
 
 describe('an agent whose seeds are all new', () => {
-  const moved = (tell: (world: AgentMachines, seeds: string[][]) => Promise<void>) =>
+  const moved = (
+    tell: (world: AgentMachines, seeds: string[][]) => Promise<void>,
+    how: 'close' | 'kill' = 'close',
+  ) =>
     withSeeds(async (world, seeds) => {
       seeds[1] = seeds[2] = [addressOf(0)];
       const [, , mover] = [await world.add(), await world.add(), await world.add()];
       await world.runtime.sleep(10_000);
-      await mover.stop('close');
+      await mover.stop(how);
       seeds[2] = [addressOf(3)];
       await mover.start();
       await world.runtime.sleep(120_000);
@@ -86,17 +89,18 @@ describe('an agent whose seeds are all new', () => {
     });
   const living = ({ cluster }: Machine) => cluster.members().filter(({ state }) => state === 'alive').length;
 
-  it(
-    'waits for them, and does not join the new cluster with its former one',
-    moved(async (world) => {
-      expect(outcome(await (world.machines[2] as Machine).ask('GET', '/v1/services'))).to.equal(
-        '503 ERR_NOT_READY',
-      );
-      await world.add();
-      await world.runtime.sleep(120_000);
-      expect(world.machines.map(living)).to.eql([2, 2, 2, 2]);
-    }),
-  );
+  for (const how of ['close', 'kill'] as const)
+    it(
+      `waits for them after a ${how}, and does not join the new cluster with its former one`,
+      moved(async (world) => {
+        expect(outcome(await (world.machines[2] as Machine).ask('GET', '/v1/services'))).to.equal(
+          '503 ERR_NOT_READY',
+        );
+        await world.add();
+        await world.runtime.sleep(120_000);
+        expect(world.machines.map(living)).to.eql([2, 2, 2, 2]);
+      }, how),
+    );
 
   it(
     'still knows its former members if the old seeds are put back',

@@ -16,26 +16,28 @@ export const NAMED = 8;
 export interface Ties {
   /** The members that the node knew before its restart. */
   readonly formerMembers: readonly ContactId[];
+  /** Whether the node has been given the seeds of another cluster since then. */
+  readonly hasNewSeeds: boolean;
   /** The seeds that have answered, even with a refusal. */
   answeredSeeds(): readonly { readonly id?: string }[];
 }
 
 /**
  * Returns members that an unknown asker must know to prove that it is in this node's cluster. Returns
- * `undefined` if no answer is possible yet, because a seed has answered but its id is unknown.
+ * `undefined` if no answer is possible yet, because a seed has answered but its id is unknown, or no new seed has answered.
  */
 export function companyOf(
   runtime: Runtime,
   asker: ContactId,
   living: readonly ContactId[],
-  { formerMembers, answeredSeeds }: Ties,
+  { formerMembers, hasNewSeeds, answeredSeeds }: Ties,
 ): ContactId[] | undefined {
   // Without a response from a seed, the node cannot have moved to another cluster since its restart.
   if (formerMembers.includes(asker) && answeredSeeds().length === 0) return [];
   // A node that has not joined yet belongs to the cluster of its seeds.
   const present = living.length > 0 ? living : answeredSeeds().map(({ id }) => id as ContactId | undefined);
   const ids = present.filter((id) => id !== undefined);
-  if (ids.length === 0 && present.length > 0) return undefined;
+  if (ids.length === 0 && (present.length > 0 || hasNewSeeds)) return undefined;
   const former = formerMembers.includes(asker) ? [] : formerMembers;
   return picked(runtime, [...new Set([...ids, ...former])], NAMED);
 }
