@@ -157,7 +157,7 @@ export class AntiEntropy {
     if (hasStates(member)) return !awaitsList(member);
     const isReadyAgent = (other: Member) =>
       other.contact.id !== members.me.contact.id && hasStates(other) && !awaitsList(other);
-    return isExpected?.(member.contact.id) === true || Iterator.from(members.list).some(isReadyAgent);
+    return isExpected?.(member.contact.id) === true || [...members.list].some(isReadyAgent);
   }
 
   #isPartner(id: ContactId): boolean {

@@ -92,13 +92,13 @@ export class Losses {
     if (this.#changed.size + this.#touched.size === 0) return;
     for (const service of this.#touched)
       for (const id of this.#byService.get(service) ?? []) this.#changed.add(id);
-    const served = new Map<string, boolean>();
-    const isServed = (service: string) => served.getOrInsertComputed(service, () => this.#isServed(service));
+    const services = new Set([...this.#changed].flatMap((id) => this.#instances.get(id)?.service ?? []));
+    const served = new Set([...services].filter((service) => this.#isServed(service)));
     const changes: Change[] = [];
     for (const id of this.#changed) {
       const instance = this.#instances.get(id);
       const before = this.shown.get(id)?.contact;
-      if (instance === undefined || isServed(instance.service)) this.shown.delete(id);
+      if (instance === undefined || served.has(instance.service)) this.shown.delete(id);
       else this.shown.set(id, instance);
       const contact = this.shown.get(id)?.contact;
       if (before && contact ? !before.equals(contact) : before !== contact)
@@ -134,7 +134,7 @@ export class Losses {
     }
     if (instance !== undefined) {
       this.#instances.set(id, instance);
-      this.#byService.getOrInsertComputed(instance.service, () => new Set()).add(id);
+      this.#byService.set(instance.service, (this.#byService.get(instance.service) ?? new Set()).add(id));
     }
     if (before ?? instance) this.#changed.add(id);
     return instance;
