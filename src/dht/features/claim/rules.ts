@@ -10,6 +10,7 @@
 // 2. A keeper counts only from when it last forgot something, by starting or by discarding an expired book. A lease runs
 //    from an instant after the last forgetting of its keepers, and before the requests to them were sent (`pledges/book.ts`).
 // 3. No lease is longer than L. For a lease that is not running, a keeper counts only once it has listened for L.
+//    A process that is its own keeper has no L, because its leases end with it.
 // 4. A lease that has run out during a pause resumes only with keepers whose pledges have had no break since it ran.
 //
 // Invariant: no two processes have a running lease of one name, if
@@ -26,7 +27,8 @@
 //
 // Nor does a lease resume after a successor has come and gone: one of its keepers would have broken its pledge for that.
 //
-// This file has the decisions of both sides as pure functions, so that the search in `test/proof` runs the very same code.
+// This file says in pure functions whether a request counts and whether a lease runs, so that the search in `test/proof` runs
+// the very same code.
 
 import { CLOCK_RATIO } from '../../../base/runtime/elapsed-clock.js';
 

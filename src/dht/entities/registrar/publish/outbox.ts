@@ -12,17 +12,21 @@
 //   closing    may exit before it has passed the contact on     no                  no
 //   gone       has exited, or is one that we may not dial       no                  no
 //
+// A receipt is about delivery. Whether the holder's arbiter has kept the contact is part of the write's outcome (`writes.ts`).
+//
 // There are two ways to try again:
-// - The same receiver: its outbox is sent every 5 seconds, and given up after 3 minutes. A closing node sends it a last few
-//   times (`drain`).
-// - Other receivers: while fewer than three quarters of the holders are reached, the id is queued again after 9 seconds or
-//   more, and its holders are chosen anew (`republish-schedule.ts`). A call that no holder has stored yet does not wait for
-//   that timer (`calls/write-call.ts`).
+// - The same receiver: its outbox is sent every 5 seconds, and given up 3 minutes after the last entry was added. A closing
+//   node sends it a last few times (`drain`).
+// - Other receivers: while fewer than three quarters of the holders are reached, the id is queued again after about 9 seconds
+//   or more, and its holders are chosen anew (`republish-schedule.ts`). A strict call that no holder has stored yet does not
+//   wait for that timer (`calls/write-call.ts`).
 //
-// Apart from these retries, each contact is sent again every 20 minutes, and after an outage (`republish-triggers.ts`).
+// Apart from these retries, each contact is sent again every 20 minutes, or sooner if its lifetime is short, and after an
+// outage (`republish-triggers.ts`). That also makes up for what the outboxes have no room for. A relay has no outbox, because
+// it gets all contacts again with each new session.
 //
-// Invariant: an id leaves an outbox only after a receipt for its latest state, or when the receiver is given up. That state
-// is read when the outbox is sent, so a version that has been replaced is never sent again.
+// Invariant: a registered id leaves an outbox only after a receipt for its latest version, or when the receiver is given up.
+// That version is read when the outbox is sent, so one that has been replaced is never sent again.
 
 import type { TransportInfo } from '../../../../base/contracts/transport.js';
 import { type DisgoverError, isContactRefused } from '../../../../base/errors.js';
@@ -104,7 +108,7 @@ type LatestOf = (change: Change, missed: EncodedContact) => EncodedContact | und
 
 export class Outboxes {
   readonly #deps: OutboxDeps;
-  // By a holder's id or a host's addresses. At most limits.sweepHosts entries.
+  // By a holder's id or a host's addresses. At most limits.outboxes entries.
   readonly #outboxes = new LazyMap<string, Outbox>();
   #isClosed = false;
   #latestOf: LatestOf = (change, missed) => {
@@ -200,7 +204,7 @@ export class Outboxes {
 
   /** Returns `undefined` if there are too many receivers. */
   #open(key: string, receiver: Receiver, retryForMs: number): Outbox | undefined {
-    const hasRoom = this.#outboxes.has(key) || this.#outboxes.size < limits.sweepHosts;
+    const hasRoom = this.#outboxes.has(key) || this.#outboxes.size < limits.outboxes;
     if (!hasRoom || this.#isClosed) return undefined;
     const outbox = this.#outboxes.get(key) ?? {
       receiver,

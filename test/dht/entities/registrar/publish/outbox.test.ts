@@ -148,8 +148,8 @@ describe('Outboxes', () => {
   it('exist for a bounded number of receivers, each of which still takes further ids', async () => {
     const host = new Host();
     host.miss(a);
-    for (let i = 0; i < limits.sweepHosts; i++) host.outboxes.addForHostOf(hostedAt(`host-${i}`, {}, 'a'));
-    expect(host.outboxes.size).to.equal(limits.sweepHosts);
+    for (let i = 0; i < limits.outboxes; i++) host.outboxes.addForHostOf(hostedAt(`host-${i}`, {}, 'a'));
+    expect(host.outboxes.size).to.equal(limits.outboxes);
     host.miss(b);
     await host.runtime.advance(MINUTE);
     expect(host.arrived).to.deep.equal([['announced', [a, b]]]);
