@@ -1,12 +1,14 @@
 // A source as a node reads it: what it is told, and what it says, one update after the other.
 
-import { createHmac } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { BootstrapSource, Seed, SourceContext } from '../../src/base/contracts/bootstrap-source.js';
 import type { Contact } from '../../src/base/contracts/contact.js';
 import { SystemRuntime } from '../../src/base/runtime/system-runtime.js';
+import { GroupSecrets } from '../../src/net/session/group-secrets.js';
 
-export interface ContextOptions extends Partial<Omit<SourceContext, 'contact' | 'seal'>> {
-  readonly secret?: string;
+export interface ContextOptions extends Partial<Omit<SourceContext, 'contact' | 'seal' | 'acceptsSeal'>> {
+  /** Any text, or a list as during a rotation. */
+  readonly secret?: string | readonly (string | null)[];
   readonly id?: string;
   readonly port?: number;
   readonly host?: string;
@@ -14,15 +16,18 @@ export interface ContextOptions extends Partial<Omit<SourceContext, 'contact' | 
 
 /** What a node of these makes tells its sources. */
 export function sourceContext(options: ContextOptions = {}): SourceContext {
-  const { secret, id = 'AQ==', host = '127.0.0.1', port = 6742, ...rest } = options;
+  const { secret = [], id = 'AQ==', host = '127.0.0.1', port = 6742, ...rest } = options;
   const contact = { id, transport: { type: 'tcp', host, port } } as unknown as Contact;
+  const bytesOf = (text: string | null) =>
+    text === null ? null : createHash('sha256').update(text).digest();
+  const secrets = new GroupSecrets([secret].flat().map(bytesOf));
   return {
     runtime: new SystemRuntime(),
     group: 'default',
     transport: 'tcp',
     contact: () => contact,
-    seal: (bytes) =>
-      secret === undefined ? undefined : new Uint8Array(createHmac('sha256', secret).update(bytes).digest()),
+    seal: (bytes) => secrets.authenticate(bytes),
+    acceptsSeal: (bytes, seal) => secrets.isAuthentic(bytes, seal),
     ...rest,
   };
 }

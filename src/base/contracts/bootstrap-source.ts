@@ -34,6 +34,8 @@ export interface SourceContext {
   contact(): Contact;
   /** A 32-byte MAC of the bytes under the group's secret. `undefined` if the group has no secret. */
   seal(bytes: Uint8Array): Uint8Array | undefined;
+  /** Whether this is the result of `seal` at a node of the group. While the secret is being changed, several are right. */
+  acceptsSeal(bytes: Uint8Array, seal: Uint8Array | undefined): boolean;
 }
 
 /** A source of last resort. Its seeds are dialled only if all others fail and none has ever answered. */

@@ -1,6 +1,6 @@
 // The shared secrets of a group. A node dials with the first and accepts any, which allows secret rotation.
 
-import { keyedHash } from '#platform';
+import { isSameSecret, keyedHash } from '#platform';
 import { checkNotEmpty, DisgoverError, Refusal, typeName } from '../../base/errors.js';
 import { bytesOfContactId, checkContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -59,6 +59,12 @@ export class GroupSecrets {
   authenticate(message: Uint8Array): Uint8Array | undefined {
     const secret = this.first();
     return secret && keyedHash(secret, message);
+  }
+
+  /** Whether `mac` is what `authenticate` gives at a node whose secret, or lack of one, this node accepts. */
+  isAuthentic(message: Uint8Array, mac: Uint8Array | undefined): boolean {
+    if (mac === undefined) return !this.isRequired;
+    return this.all().some((secret) => isSameSecret(keyedHash(secret, message), mac));
   }
 }
 

@@ -5,7 +5,7 @@
 //   5  1  flags          24  16 truncated SHA-256 of group  …   32  seal, in a group with a secret
 //   6  2  lifetime, s                                       …       zero padding, in a query
 
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { ContactInput } from '../../base/contracts/contact.js';
 import { tryJson } from '../../io/files/parse-json.js';
@@ -35,7 +35,7 @@ export interface Packet {
   readonly body: unknown;
 }
 
-type Sealing = Pick<SourceContext, 'group' | 'seal'>;
+type Sealing = Pick<SourceContext, 'group' | 'seal' | 'acceptsSeal'>;
 
 /** Returns `undefined` if the contact is too long for a packet. */
 export function encodePacket(
@@ -62,7 +62,11 @@ export function encodePacket(
 }
 
 /** Returns `undefined` unless the packet is valid and from this group. Cheap checks come first. */
-export function decodePacket(bytes: Buffer, { group, seal }: Sealing, now: number): Packet | undefined {
+export function decodePacket(
+  bytes: Buffer,
+  { group, acceptsSeal }: Sealing,
+  now: number,
+): Packet | undefined {
   if (bytes.length < HEAD_BYTES || bytes.length > ASKING_BYTES) return undefined;
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC) || bytes[at.version] !== VERSION) return undefined;
   if (!bytes.subarray(at.group, at.length).equals(tagOf(group))) return undefined;
@@ -71,14 +75,9 @@ export function decodePacket(bytes: Buffer, { group, seal }: Sealing, now: numbe
   if (end > bytes.length) return undefined;
   const time = Number(bytes.readBigUInt64BE(at.time));
   if (!Number.isSafeInteger(time)) return undefined;
-  const wanted = seal(bytes.subarray(0, end));
-  const isSealed = (flags & SEALED) !== 0;
-  if (isSealed !== (wanted !== undefined)) return undefined;
-  if (wanted !== undefined) {
-    const given = bytes.subarray(end, end + SEAL_BYTES);
-    if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return undefined;
-    if (Math.abs(now - time) > MAX_SKEW_MS) return undefined;
-  }
+  const seal = (flags & SEALED) === 0 ? undefined : bytes.subarray(end, end + SEAL_BYTES);
+  if (!acceptsSeal(bytes.subarray(0, end), seal)) return undefined;
+  if (seal !== undefined && Math.abs(now - time) > MAX_SKEW_MS) return undefined;
   const body = tryJson(bytes.toString('utf8', HEAD_BYTES, end));
   return { lifetime: bytes.readUInt16BE(at.lifetime), time, asks: (flags & ASKS) !== 0, body };
 }

@@ -96,6 +96,21 @@ describe('multicast', () => {
     expect([a.waiting, b.waiting]).to.deep.equal([0, 0]);
   });
 
+  for (const [before, after] of [
+    ['x', 'y'],
+    [null, 'x'],
+    ['x', null],
+  ] as const)
+    it(`hears the nodes of the previous step while the secret changes from ${before} to ${after}`, async () => {
+      const steps = [[before], [before, after], [after, before], [after]];
+      for (let step = 1; step < steps.length; step++) {
+        const group = `step ${step}`;
+        const a = join('a', { group, secret: steps[step - 1] as [] });
+        const b = join('b', { group, secret: steps[step] as [] });
+        await Promise.all([a.until(knows('b')), b.until(knows('a'))]);
+      }
+    });
+
   it('hears a node whose process has slept, in a group with a secret', async () => {
     const a = join('a', { secret: 'x' });
     const b = join('b', { secret: 'x', runtime: new SleptRuntime() });

@@ -275,8 +275,8 @@ export class Bootstrap implements BootstrapView {
       group,
       transport: transports[0]?.name as string,
       contact: () => self.contact.contact,
-      // Authenticates the bytes with the group's secret, if there is one.
       seal: (bytes) => secrets.authenticate(joinBytes([SEAL_PREFIX, bytes])),
+      acceptsSeal: (bytes, seal) => secrets.isAuthentic(joinBytes([SEAL_PREFIX, bytes]), seal),
     };
   }
 
