@@ -45,6 +45,16 @@ describe('answerPing', () => {
     expect(answer('other')).to.deep.equal({ type: 'pong', requestId: 7 });
   });
 
+  it("calls an id's listener only once the session has shown that it is no recording", () => {
+    const effects: (() => void)[] = [];
+    let calls = 0;
+    const deps = { ...receiveDeps(own), pingListeners: new Map([[idOf('complaint'), () => void calls++]]) };
+    answerPing(ask('complaint'), { whenGenuine: (effect) => void effects.push(effect) } as Session, deps);
+    expect(calls).to.equal(0);
+    for (const effect of effects) effect();
+    expect(calls).to.equal(1);
+  });
+
   it('says that it is no keeper, unless its parts for claims are still being loaded', () => {
     const [request, deps] = [{ ...ask('any'), asksSeating: true }, receiveDeps(own)];
     expect(answerPing(request, asker, deps)).to.deep.equal({ type: 'pong', requestId: 7 });
