@@ -17,6 +17,7 @@ const NOISE = 0x04;
 const HEAD_BYTES = 9;
 const KEY_BYTES = 32;
 const TAG_BYTES = 16;
+const CHECKSUM_BYTES = 4;
 const MESSAGE_BYTES = 4_096;
 const LABEL = Buffer.from('disgover 1 noise\n');
 const EMPTY: Buffer = Buffer.alloc(0);
@@ -120,11 +121,15 @@ export class RawNoise {
       this.dialledId === undefined ? Buffer.alloc(4) : hint(Buffer.from(this.dialledId, 'base64')),
     ]);
     this.#begin(head, this.#e);
-    const payload = this.#takeUnsent(MESSAGE_BYTES - HEAD_BYTES - KEY_BYTES - TAG_BYTES);
-    this.#write(Buffer.concat([head, this.#e, this.#encryptAndHash(payload)]));
+    const payload = this.#takeUnsent(MESSAGE_BYTES - HEAD_BYTES - KEY_BYTES - TAG_BYTES - CHECKSUM_BYTES);
+    const content = Buffer.concat([head, this.#e, this.#encryptAndHash(payload)]);
+    this.#write(Buffer.concat([content, sha256(content).subarray(0, CHECKSUM_BYTES)]));
   }
 
-  #answerFirst(message: Buffer): Buffer {
+  #answerFirst(whole: Buffer): Buffer {
+    const message = whole.subarray(0, -CHECKSUM_BYTES);
+    if (!sha256(message).subarray(0, CHECKSUM_BYTES).equals(whole.subarray(-CHECKSUM_BYTES)))
+      throw new Error('a first message with a wrong checksum');
     const theirs = message.subarray(HEAD_BYTES, HEAD_BYTES + KEY_BYTES);
     this.#begin(message.subarray(0, HEAD_BYTES), theirs);
     const payload = this.#decryptAndHash(message.subarray(HEAD_BYTES + KEY_BYTES));

@@ -22,7 +22,7 @@ import { decode } from '../../base/wire/decode.js';
 import { Kind } from '../../base/wire/layout.js';
 import type { GroupSecrets } from '../session/group-secrets.js';
 import { CANNOT_ENCRYPT } from '../session/hello.js';
-import { OVERHEAD_BYTES, readFirstMessage, writeFirstMessage } from './first-message.js';
+import { damaged, OVERHEAD_BYTES, readFirstMessage, writeFirstMessage } from './first-message.js';
 import type { CipherState, NoiseHandshake } from './noise.js';
 
 /** What all channels of a node share. */
@@ -193,6 +193,7 @@ export class Channel {
   #decrypt(state: CipherState, message: Uint8Array): Refusal | undefined {
     const bytes = state.decrypt(message);
     if (bytes === undefined) return damaged();
+    if (bytes.length === 0) return new Refusal('FRAME_EMPTY', 'an encrypted message without a payload');
     this.#unread = this.#unread.length === 0 ? bytes : joinBytes([this.#unread, bytes]);
     return undefined;
   }
@@ -259,9 +260,4 @@ export class Channel {
     this.#unread = joinBytes([bytesOfU32(frame.length), frame]);
     return undefined;
   }
-}
-
-/** It counts as a lost link, so that requests are repeated on a new one. */
-function damaged(): Refusal {
-  return new Refusal('LINK_LOST', 'an encrypted message was changed or lost on its way');
 }

@@ -1,8 +1,8 @@
-// The message that opens an encrypted session: the kind NOISE, two hints, and Noise's first message.
+// The message that opens an encrypted session: the kind NOISE, two hints, Noise's first message, and a checksum.
 //
 // A node that cannot decrypt it must still say why. A wrong secret shows that the dialled node runs, while another group or
 // id shows that a stranger has taken its address. The hints tell these apart. They differ for each connection, but an
-// outsider can use them to confirm a guess.
+// outsider can use them to confirm a guess. The checksum keeps a damaged message from passing for any of these cases.
 
 import { keyedHash, type PrivateKey, sha256 } from '#platform';
 import { Refusal } from '../../base/errors.js';
@@ -26,9 +26,10 @@ const LABEL = utf8('disgover 1 noise\n');
 const HINT_BYTES = 4;
 const NO_HINT = new Uint8Array(HINT_BYTES);
 const HEAD_BYTES = 1 + 2 * HINT_BYTES;
+const CHECKSUM_BYTES = 4;
 
 /** What the first message has beside its payload. */
-export const OVERHEAD_BYTES = HEAD_BYTES + KEY_BYTES + TAG_BYTES;
+export const OVERHEAD_BYTES = HEAD_BYTES + KEY_BYTES + TAG_BYTES + CHECKSUM_BYTES;
 
 export function writeFirstMessage(
   secret: Uint8Array,
@@ -43,7 +44,8 @@ export function writeFirstMessage(
     id === undefined ? NO_HINT : hintOf(publicKey, id),
   ]);
   const noise = handshakeOf(secret, head);
-  return { noise, message: joinBytes([head, noise.write(ephemeral, payload) as Uint8Array]) };
+  const content = joinBytes([head, noise.write(ephemeral, payload) as Uint8Array]);
+  return { noise, message: joinBytes([content, checksumOf(content)]) };
 }
 
 /** Tries each of the secrets. `own` is this node. */
@@ -53,7 +55,9 @@ export function readFirstMessage(
   own: Addressee & { readonly id: Uint8Array },
 ): Opening | Refusal {
   if (message.length < OVERHEAD_BYTES) return new Refusal('BAD_FRAME', `NOISE of ${message.length} B`);
-  const [head, body] = [message.subarray(0, HEAD_BYTES), message.subarray(HEAD_BYTES)];
+  const content = message.subarray(0, -CHECKSUM_BYTES);
+  if (!equalBytes(message.subarray(-CHECKSUM_BYTES), checksumOf(content))) return damaged();
+  const [head, body] = [content.subarray(0, HEAD_BYTES), content.subarray(HEAD_BYTES)];
   for (const secret of secrets) {
     const noise = handshakeOf(secret, head);
     const payload = noise.read(body);
@@ -69,9 +73,18 @@ export function readFirstMessage(
   return new Refusal('BAD_SECRET', `the peer has ${ours}`);
 }
 
+/** It counts as a lost link, so that requests are repeated on a new one. */
+export function damaged(): Refusal {
+  return new Refusal('LINK_LOST', 'an encrypted message was changed or lost on its way');
+}
+
 /** The secret also authenticates multicast packets, so Noise gets a key of its own. The prologue protects the hints. */
 function handshakeOf(secret: Uint8Array, head: Uint8Array): NoiseHandshake {
   return new NoiseHandshake(joinBytes([LABEL, head]), keyedHash(secret, LABEL));
+}
+
+function checksumOf(content: Uint8Array): Uint8Array {
+  return sha256(content).subarray(0, CHECKSUM_BYTES);
 }
 
 function hintOf(publicKey: Uint8Array, name: Uint8Array): Uint8Array {

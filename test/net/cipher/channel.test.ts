@@ -167,11 +167,12 @@ describe('the parser of encrypted messages', () => {
     return isCut ? message.slice(0, index) : message.map((byte, i) => (i === index ? byte ^ bits : byte));
   };
 
-  it('refuses a first message that is changed or cut anywhere', async () => {
+  it('refuses a first message that is changed or cut anywhere, without blaming the group, id or secret', async () => {
     const { message } = writeFirstMessage(secret, ephemeral, own, frameOf(40));
     expect(readFirstMessage(message, [secret], own)).not.to.be.instanceOf(Refusal);
     const property = fc.property(change, async (how) => {
-      expect(readFirstMessage(changed(message, how), [secret], own)).to.be.instanceOf(Refusal);
+      const { code } = readFirstMessage(changed(message, how), [secret], own) as Refusal;
+      expect(code).to.be.oneOf(['LINK_LOST', 'BAD_FRAME']);
     });
     await fc.assert(property, runs);
   });
@@ -183,6 +184,15 @@ describe('the parser of encrypted messages', () => {
       expect([dialler.frames, dialler.endedBy?.code]).to.deep.equal([[], 'LINK_LOST']);
     });
     await fc.assert(property, { numRuns: sized(30, 500) });
+  });
+
+  it('refuses a transport message without a payload', async () => {
+    const dialled = new End(new VirtualRuntime({ seed: 1 }));
+    const { noise, message } = writeFirstMessage(secret, ephemeral, own, frameOf(0));
+    dialled.channel.accept(message);
+    noise.read((dialled.written[0] as Uint8Array).subarray(1));
+    dialled.receive([noise.split()[0].encrypt(frameOf(0))]);
+    expect(dialled.endedBy?.code).to.equal('FRAME_EMPTY');
   });
 
   it('refuses any bytes in place of the second message', async () => {

@@ -21,6 +21,7 @@ interface OpeningVector {
   readonly head: string;
   readonly prologue: string;
   readonly psk: string;
+  readonly checksum: string;
   readonly first: string;
   readonly second: string;
   readonly hash: string;
@@ -83,9 +84,8 @@ describe('vectors of encrypted openings', () => {
 
     it(`give the intermediate values: ${name}`, () => {
       const noise = new NoiseHandshake(bytesOfHex(vector.prologue), bytesOfHex(vector.psk));
-      expect(vector.head + hexOf(noise.write(keyOf(vector.diallerEphemeral), payload) ?? EMPTY)).to.equal(
-        first,
-      );
+      const message = noise.write(keyOf(vector.diallerEphemeral), payload) ?? EMPTY;
+      expect(vector.head + hexOf(message) + vector.checksum).to.equal(first);
     });
   }
 });

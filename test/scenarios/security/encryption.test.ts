@@ -134,6 +134,26 @@ describe('a group with a secret', () => {
       });
     });
 
+  for (const [what, at] of [
+    ['group hint', 1],
+    ['id hint', 5],
+    ['ephemeral key', 9],
+    ['payload', 41],
+  ] as const)
+    it(`counts a link as lost if the ${what} of its first message is changed, and takes the peer for no stranger`, async () => {
+      const group = new SimulatedGroup(3, { secret: A });
+      await group.run(async () => {
+        const host = await group.start('host');
+        let messages = 0;
+        const transport = tampered(group.transportOf('reader', { listen: false }), (message) =>
+          ++messages === 1 ? message.map((byte, i) => (i === at ? byte ^ 1 : byte)) : message,
+        );
+        const reader = await group.start('reader', [], { transport });
+        await expectCode(reader.ping(host.contact), 'ERR_LINK_LOST');
+        expect((await reader.ping(host.contact))?.id).to.equal(host.id);
+      });
+    });
+
   it('tells a stranger at an address from a node with another secret', async () => {
     const world = new SessionNetwork();
     const asker = await world.peer('asker', { secret: A });
