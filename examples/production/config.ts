@@ -5,8 +5,8 @@ import { BlockList, isIPv6 } from 'node:net';
 export type Config = ReturnType<typeof readConfig>;
 
 export function readConfig(env: NodeJS.ProcessEnv) {
-  function required(name: string): string {
-    if (!env[name]) throw new Error(`${name} must be set`);
+  function required(name: string, advice = ''): string {
+    if (!env[name]) throw new Error(`${name} must be set${advice}`);
     return env[name];
   }
   function integer(name: string, fallback: number, least = 0): number {
@@ -24,7 +24,7 @@ export function readConfig(env: NodeJS.ProcessEnv) {
   const ip = required('HOST_IP');
   const port = integer('PORT', 8080);
   const leaseMs = integer('LEASE_MS', 10_000);
-  const keepers = required('KEEPERS');
+  const keepers = required('KEEPERS', ' to the addresses of three keepers, or to "self" for development');
   return {
     ip,
     listenIp: flag('ALL_ADDRESSES') ? undefined : ip,
