@@ -31,6 +31,8 @@ export interface AgentDeps {
   readonly hasBuiltInArbiter: boolean;
   /** The members that fell silent together (see `Losses`). */
   readonly lostMembers: () => readonly string[];
+  /** Whether so many members are silent that the list may be outdated. */
+  readonly mayBeCutOff: () => boolean;
   readonly dataDir: string | undefined;
   /** `undefined` without a data directory. */
   readonly diskSpace: () => DiskSpace | undefined;

@@ -46,6 +46,8 @@ export interface FirstListDeps {
   readonly expectsNone: boolean;
   /** The members that the agent remembers from before its restart. */
   readonly former: FormerMembers;
+  /** All its seeds differ from those of its last run, so it may have moved to another cluster. */
+  readonly hasNewSeeds: boolean;
 }
 
 export class FirstList {
@@ -99,10 +101,14 @@ export class FirstList {
       mark('an agent that has reached no seed leaves the start to a new member', () => rows.members.size > 1);
       this.#waitsUntil = now + WAIT_MS;
       const lack = rows.members.size > 1 ? 'none that is ready' : 'none';
+      const past = this.#deps.hasNewSeeds
+        ? 'has only new seeds, so it does not look for its former members'
+        : 'remembers no member';
       const cause = this.#emptyFile
         ? `the ${this.#emptyFile} names no node`
-        : `this agent remembers no member, and has reached ${lack}`;
-      return `${cause}: check its seeds, or let it begin alone with --expect 1`;
+        : `this agent ${past}, and has reached ${lack}`;
+      const advice = this.#deps.hasNewSeeds ? 'found a new cluster' : 'begin alone';
+      return `${cause}: check its seeds, or let it ${advice} with --expect 1`;
     }
     if (!this.#hasMetRestarted && this.#awaitsRestarted) {
       this.#hasMetRestarted = true;

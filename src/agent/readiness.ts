@@ -44,12 +44,6 @@ export function withList<Result>(
   return result instanceof Promise ? result.finally(() => checkHasList(deps)) : result;
 }
 
-/** The warning of an agent that has lost members. */
-export function whyLost({ length }: readonly unknown[]): string | undefined {
-  if (length === 0) return undefined;
-  return `many members have fallen silent, so this agent may be cut off: its list may lack registrations of ${length} of them, or show outdated ones`;
-}
-
 /**
  * Why the agent fails its readiness probes, if it does, with its `status` in `/v1/health`. A keeper fails
  * them while it does not count for new claims, so that a deploy waits. DNS, reads and writes work meanwhile.

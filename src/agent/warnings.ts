@@ -10,7 +10,6 @@ import type { Cluster } from '../cluster/index.js';
 import { addressOf } from '../cluster/member.js';
 import { expiryText } from '../node/certificate-expiry.js';
 import type { AgentDeps } from './deps.js';
-import { whyLost } from './readiness.js';
 import type { DiskSpace } from './store/disk-space.js';
 
 const MIB = 2 ** 20;
@@ -30,7 +29,7 @@ const sources: Readonly<Record<string, (deps: AgentDeps) => readonly Finding[]>>
     [whyUntrusted(), 'authority'],
   ],
   disk: ({ diskSpace }) => [[ofDisk(diskSpace())]],
-  lost: ({ lostMembers }) => [[whyLost(lostMembers())]],
+  lost: ({ lostMembers }) => [[ofLost(lostMembers().length)]],
   name: ({ cluster }) => ofNames(cluster),
   sessions: ({ node }) =>
     node
@@ -79,6 +78,11 @@ function fieldsOf(kind: string): { kind: string; condition?: ConditionName } {
 function ofCertificate(end: CertificateEnd, now: number): Finding {
   const text = expiryText(end, now);
   return [text && `${text}: renew it, and reload`, end.key];
+}
+
+function ofLost(count: number): string | undefined {
+  if (count === 0) return undefined;
+  return `many members have fallen silent, so this agent may be cut off: its list may lack registrations of ${count} of them, or show outdated ones`;
 }
 
 function ofDisk(disk: DiskSpace | undefined): string | undefined {

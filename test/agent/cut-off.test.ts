@@ -55,6 +55,17 @@ describe('an agent that is cut off', () => {
   );
 
   it(
+    'refuses consistent reads as soon as it suspects most members',
+    story(async ({ world, a, b, c, sleep }) => {
+      world.partition([a, b], [c]);
+      await sleep(6_000);
+      expect(c.cluster.members().map(({ state }) => state)).to.have.members(['alive', 'suspect', 'suspect']);
+      expect(outcome(await c.ask('GET', '/v1/health/service/web?consistent'))).to.equal('503 ERR_NOT_READY');
+      expect(outcome(await a.ask('GET', '/v1/health/service/web?consistent'))).to.equal(200);
+    }),
+  );
+
+  it(
     'lists only its own instances of a service while it has any, even failing ones',
     cutOff(async ({ c }) => {
       await put(c, 'web-3', instance('web', '10.0.0.3'));
@@ -153,6 +164,30 @@ describe('the instance of the only silent agent of three', () => {
         expect([await hostsAt(b, 'cache'), await warningsOf(b)]).to.eql([[], []]);
       }),
     );
+
+  it(
+    'does not return when another agent pauses',
+    silentC(async ({ a, b, sleep }) => {
+      await sleep(30_000);
+      const resume = a.pause();
+      for (let seconds = 0; seconds < 30; seconds++) {
+        if (seconds === 3) resume();
+        await sleep(1_000);
+        expect([await hostsAt(b, 'cache'), await warningsOf(b)], `after ${seconds} s`).to.eql([[], []]);
+      }
+    }),
+  );
+
+  it(
+    'does not return at an agent that is cut off later, which keeps the instances of the other',
+    silentC(async ({ world, a, b, sleep }) => {
+      await put(a, 'web-1', instance('web', '10.0.0.1'));
+      await sleep(30_000);
+      world.partition([a], [b]);
+      await sleep(60_000);
+      expect([await hostsAt(b, 'cache'), await hostsAt(b, 'web')]).to.eql([[], ['10.0.0.1']]);
+    }),
+  );
 
   it(
     'is kept while the second agent is down, and dropped after that has returned',

@@ -49,6 +49,22 @@ describe('a data directory', () => {
     ),
   );
 
+  let isMistyped = false;
+
+  it(
+    'waits if its only seed is new and does not respond, and says why it ignores its former members',
+    story(
+      async ({ c, sleep }) => {
+        await c.stop();
+        isMistyped = true;
+        await c.start();
+        await sleep(60_000);
+        expect(c.agent.whyNotReady()?.message).to.include('has only new seeds');
+      },
+      { node: () => (isMistyped ? { seeds: ['memory://127.1.0.9:7000'] } : {}) },
+    ),
+  );
+
   let isMoving = false;
 
   it(

@@ -22,7 +22,7 @@ export interface AgentRows {
     RowRules,
     'isSigned' | 'ruleOf' | 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'
   >;
-  readonly silences: Pick<Silences, 'lost' | 'get' | 'inherit'>;
+  readonly silences: Pick<Silences, 'lost' | 'mayBeCutOff' | 'get' | 'inherit'>;
   readonly turns: Pick<Turns, 'run'>;
   /** Changes fields of this member's contact. */
   readonly describe: (

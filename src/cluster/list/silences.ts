@@ -2,8 +2,10 @@
 //
 // A member that is cut off sees the same as one whose peers have all lost power: most members fall silent. It cannot tell
 // whether their services still run. So a member is *lost*, rather than just dead, if it dies by silence while at least half
-// of the members are silent. Only a silence can tip that balance: a member that stops says nothing about the network. Once
-// most members are reachable again, those that stay silent are just dead. `losses.ts` keeps the instances of lost members.
+// of the members are silent. Only a silence can tip that balance: a member that stops says nothing about the network. Members
+// that fall silent together are noticed one by one, so the verdict also covers recent deaths, unless most members have answered
+// since. Once most members are reachable again, those that stay silent are just dead. `losses.ts` keeps the instances of lost
+// members.
 //
 // Invariant: a restart changes no verdict. A new process has not seen the deaths, so it inherits the silences: from the first
 // ready member that gives it the list, or else from its last run (`agent/former-members.ts`). Verdicts are never gossiped,
@@ -11,6 +13,7 @@
 
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { mark } from '../../base/mark.js';
 import type { Directory } from '../directory/directory.js';
 import type { Member } from '../members/member-list.js';
 import type { Members } from '../members/members.js';
@@ -33,7 +36,7 @@ export interface Silence {
 
 export interface SilencesDeps {
   readonly runtime: () => Runtime;
-  readonly members: () => Pick<Members, 'list' | 'isCutOff' | 'isRefusing'>;
+  readonly members: () => Pick<Members, 'list' | 'isCutOff' | 'isRefusing' | 'isReachedSince'>;
   readonly directory: Pick<Directory, 'origin'>;
   /** False if a control plane keeps the node out. */
   readonly isAdmitted: (member: ContactId) => boolean;
@@ -59,6 +62,13 @@ export class Silences {
     return this.#lost;
   }
 
+  /** Whether members are lost, or will be unless the suspects respond. */
+  get mayBeCutOff(): boolean {
+    const members = this.#deps.members();
+    const isSilent = ({ state, contact }: Member) => state === 'suspect' && !members.isRefusing(contact.id);
+    return this.#lost.size > 0 || ([...members.list].some(isSilent) && this.#areMostSilent());
+  }
+
   get(id: ContactId): Silence | undefined {
     const silent = this.#silent.get(id);
     return silent && { id, ageMs: Math.floor(this.#now - silent.diedAt), isLost: this.#lost.has(id) };
@@ -80,7 +90,7 @@ export class Silences {
     const isSilence = hasFailed && !this.#deps.members().isRefusing(id);
     if (isSilence && member?.state === 'dead') this.#set({ id, ageMs: 0, isLost: this.#lost.has(id) });
     if (isSilence && this.#silent.size > this.#lost.size && this.#areMostSilent()) {
-      const undecided = this.after('').filter(({ isLost }) => !isLost);
+      const undecided = this.after('').filter(({ id, isLost }) => !isLost && !this.#isOutlived(id));
       for (const silence of undecided) this.#set({ ...silence, isLost: true });
       this.#deps.onVerdicts(undecided.map(({ id }) => id));
     }
@@ -144,6 +154,18 @@ export class Silences {
       else if (state === 'suspect') lead += Number(!members.isRefusing(contact.id));
       else lead += Number((this.#silent.get(contact.id)?.diedAt ?? since) > since);
     return lead >= 0 || members.isCutOff;
+  }
+
+  /** Whether most members have answered since this one's death. It has then fallen silent without them. */
+  #isOutlived(id: ContactId): boolean {
+    const members = this.#deps.members();
+    const diedAt = this.#silent.get(id)?.diedAt ?? this.#now;
+    let lead = 0;
+    for (const member of members.list)
+      if (members.isReachedSince(member.contact.id, diedAt)) lead++;
+      else if (isLiving(member) || this.#silent.has(member.contact.id)) lead--;
+    mark('a member stays dead, although most others have fallen silent after it', () => lead > 0);
+    return lead > 0;
   }
 
   #awaitReturns(): void {

@@ -62,6 +62,8 @@ export class Members {
   readonly #prober: MemberProber;
   /** The suspect and dead members whose addresses have refused a connection. Bounded by the members. */
   readonly #refusing = new Set<ContactId>();
+  /** When each member has last answered a probe. Bounded by the members. */
+  readonly #answeredAt = new Map<ContactId, number>();
   #contestedAt = Number.NEGATIVE_INFINITY;
   #newUntil = Number.POSITIVE_INFINITY;
 
@@ -94,6 +96,7 @@ export class Members {
       health: this.#health,
       next: () => this.#contactOf(this.#order.next(isProbed)),
       helpers: (count, id) => this.#helpers(count, id),
+      onAnswered: (id) => this.#answeredAt.set(id, runtime.now()),
       onSilent: (id, isRefused) => this.#suspect(id, isRefused),
     });
     // The clock gives a restarted process a higher incarnation than its predecessor.
@@ -229,6 +232,11 @@ export class Members {
     return this.#refusing.has(id);
   }
 
+  /** Whether the member is this one, or has answered its probe after that time. */
+  isReachedSince(id: ContactId, time: number): boolean {
+    return id === this.#id || (this.#answeredAt.get(id) ?? time) > time;
+  }
+
   get hasNews(): boolean {
     return !this.#news.isEmpty;
   }
@@ -321,6 +329,7 @@ export class Members {
       this.#deps.onChange(member, before);
     if (member.endedAt === LONG_AGO) {
       this.#list.remove(member);
+      this.#answeredAt.delete(id);
       this.#deps.onChange(undefined, member);
     }
     return true;
@@ -386,6 +395,7 @@ export class Members {
     this.#alarms.after(RETRY_MS, () => this.#retry());
     for (const member of this.#list.reap()) {
       this.#refusing.delete(member.contact.id);
+      this.#answeredAt.delete(member.contact.id);
       this.#deps.onChange(undefined, member);
     }
     void this.recall(this.someDead(1));

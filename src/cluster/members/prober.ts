@@ -21,6 +21,7 @@ export interface MemberProberDeps {
   next(): EncodedContact | undefined;
   /** Up to `count` other members that can ping the member. */
   helpers(count: number, id: ContactId): readonly EncodedContact[];
+  onAnswered(id: ContactId): void;
   /** `isRefused`: its address refuses connections. */
   onSilent(id: ContactId, isRefused: boolean): void;
 }
@@ -125,6 +126,7 @@ class Probe {
     if (this.#hasEnded) return;
     this.end();
     this.#deps.health.better();
+    this.#deps.onAnswered(this.#contact.id);
   }
 
   #fail(): void {

@@ -7,7 +7,7 @@ import { checkControl, checkTerms } from './control/checks.js';
 import { controlSteps, operate, removalSteps } from './control/steps.js';
 import { grace } from './grace.js';
 import { historyOf, type Kind } from './history.js';
-import { isolation, loneSilence, race, restartInPartition } from './knowing.js';
+import { isolation, loneSilence, race, restartInPartition, secondSilence } from './knowing.js';
 import { loss } from './losses.js';
 import { checkSettled, checkStep } from './reads.js';
 import { reboot } from './reboot.js';
@@ -55,6 +55,7 @@ const actions: Record<Kind, Action> = {
   race,
   isolation,
   loneSilence,
+  secondSilence,
   restartInPartition,
   grace,
   reboot,

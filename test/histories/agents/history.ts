@@ -42,6 +42,7 @@ const plainWeights = {
   race: 2,
   isolation: 1,
   loneSilence: 1,
+  secondSilence: 1,
   restartInPartition: 1,
   loss: 2,
   reboot: 2,

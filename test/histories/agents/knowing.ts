@@ -109,6 +109,32 @@ export const loneSilence: Action = async (scene, choose, value) => {
   await host.ask('DELETE', `/v1/names/${name}`);
 };
 
+/** Nearly half of the members fall silent, and later one more. The instance that was dropped at first must not return. */
+export const secondSilence: Action = async (scene, choose, value) => {
+  await calmDown(scene);
+  const [host, reader] = serving(scene);
+  const others = scene.running.filter((one) => one !== host && one !== reader);
+  if (host === undefined || reader === undefined || others.length === 0) return;
+  const name = `first-${value}`;
+  const isListed = async () => (await reader.ask('GET', `/v1/services/${name}`)).json.instances?.length > 0;
+  await host.ask('PUT', `/v1/names/${name}`, { service: name, data: { address: '10.0.0.1:1' } });
+  await scene.sleep(2_000);
+  isolate(scene, host, ...others.splice(0, Math.floor((others.length - 1) / 2)));
+  for (let ms = 0; ms < CUT_MS && (await isListed()); ms += 1_000) await scene.sleep(1_000);
+  await scene.sleep(20_000);
+  const wasListed = await isListed();
+  isolate(scene, choose([reader, ...others]));
+  for (let ms = 0; ms < CUT_MS / 2; ms += 1_000) {
+    await scene.sleep(1_000);
+    assert(
+      wasListed || !(await isListed()),
+      'the instance of a dead member returns when another falls silent',
+    );
+  }
+  await calmDown(scene);
+  await host.ask('DELETE', `/v1/names/${name}`);
+};
+
 /** An agent restarts on the small side of a partition, alone or beside another member. It must not say that a service is gone. */
 export const restartInPartition: Action = async (scene, choose, value) => {
   await calmDown(scene);

@@ -1,7 +1,7 @@
 // The reads of Consul's catalog and health, with their blocking queries.
 
 import { DisgoverError } from '../../../../base/errors.js';
-import { checkHasList, whyLost } from '../../../readiness.js';
+import { checkHasList } from '../../../readiness.js';
 import { jsonText, textOfJson } from '../../answer.js';
 import type { HttpDeps } from '../../deps.js';
 import type { AddRoute } from '../../dispatch.js';
@@ -82,8 +82,8 @@ export function addCatalogReads(add: AddRoute, deps: HttpDeps, catalog: () => Ca
         await nextChange(call, query, deps, [indexes, topic]);
         await update();
       }
-      const doubt = query.has('consistent') && whyLost(deps.lostMembers());
-      if (doubt) throw new DisgoverError('NOT_READY', doubt);
+      if (query.has('consistent') && deps.mayBeCutOff())
+        throw new DisgoverError('NOT_READY', 'many members have fallen silent, so this agent may be cut off');
       const index = indexes.indexOf(topic);
       const key = JSON.stringify([path, name, SELECTING.map((parameter) => query.getAll(parameter))]);
       return jsonText(await cache.get(key, index, () => write(query, name)), indexHeaders(index));
