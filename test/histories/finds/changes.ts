@@ -4,7 +4,7 @@ import { type Choose, some } from '../../support/choose.js';
 import { slowRoundTripsMs } from '../faults.js';
 import { checkKept, find } from './checks.js';
 import { watch } from './claims.js';
-import type { Fault } from './history.js';
+import { type Fault, names } from './history.js';
 import { type Action, end, HOUR_MS, hostsOf, quietestName, registering } from './operations.js';
 import type { FindScene } from './scene.js';
 import { type Machine, type Place, SETTLE_MS } from './timeline.js';
@@ -82,6 +82,24 @@ export const changes: Record<Fault, Action> = {
       const machine = await join(scene, { ...old, key, address });
       for (const register of calls) void register(machine);
     });
+  },
+
+  /** Long after a host was killed, a process starts at its address, and registers other names. */
+  async 'late successor'(scene, choose) {
+    const { timeline } = scene;
+    const { host: old, name = '' } = choose([...scene.registrations]) ?? {};
+    if (old === undefined || timeline.isSeed(old) || !timeline.running.includes(old)) return;
+    const findAnywhere = async () => {
+      const finder = choose(timeline.running);
+      if (finder) await scene.call(finder, `find ${name}`, () => find(scene, finder, name, {}));
+    };
+    await stop(scene, old, 'is killed');
+    await scene.sleep(SETTLE_MS + 10_000);
+    if (choose([false, true])) await findAnywhere();
+    const next = await join(scene, { ...old, key: choose([old, timeline.newPlace()]).key });
+    for (const other of names) if (other !== name) void registering(scene, choose, other)(next);
+    await scene.sleep(1_000);
+    for (let i = 0; i < 3; i++) await Promise.all([findAnywhere(), scene.sleep(2_000)]);
   },
 
   /** Hosts add to a set. Then its hosts restart in turn at their addresses, and add nothing or something new. */

@@ -62,13 +62,13 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
           timeline.haveReached(finder, one, from - (one === host ? 0 : YOUNG_PROCESS_MS)),
       ),
     isGivenUp: ({ host, values }) => {
-      if (!isCalm || !host.hasEnded) return false;
+      if (!host.hasEnded) return false;
       const wasAsked = ({ values: found, at }: (typeof scene.sightings)[number]) =>
         timeline.wasCalm(at, from) &&
         at < from - GIVING_UP_MS &&
         values.every((value) => found.includes(value));
       const refuses = !host.isClientOnly && scene.network.closedPorts === 'refused';
-      return refuses || scene.sightings.some(wasAsked);
+      return isCalm ? refuses || scene.sightings.some(wasAsked) : refuses && timeline.hasOnlyOneStart(from);
     },
     // Holders share a transport with the host. Only a rival host can name a contact that it cannot dial.
     isTrusted: ({ host }) =>

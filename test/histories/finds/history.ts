@@ -28,6 +28,7 @@ export type Operation =
 export type DirectoryOperation = 'claim' | 'watch';
 export type Fault =
   | keyof typeof changes
+  | 'late successor'
   | 'restart writers'
   | 'add while apart'
   | 'add without holders'
@@ -91,9 +92,12 @@ function roundOf(choose: Choose, arbiter: ArbiterName): PlannedStep<Kind>[] {
 
 export function historyOf(seed: number): FindHistory {
   const history = variantOf(seed, { plain: 12, large: 2, prefixed: 1, merging: 1 });
-  if (history.arbiter !== 'vector-clock' || history.nodes > 25) return history;
-  const last = { index: 999, kind: 'return after expiry', seed: 1_000 * seed + 999 } as const;
-  return { ...history, steps: [...history.steps, last] };
+  const stepOf = (index: number, kind: Kind) => ({ index, kind, seed: 1_000 * seed + index });
+  const steps = [...history.steps];
+  if (history.arbiter === 'vector-clock' && history.nodes <= 25)
+    steps.push(stepOf(999, 'return after expiry'));
+  else steps.push(stepOf(998, 'late successor'));
+  return { ...history, steps };
 }
 
 /** A history whose arbiter merges. Half of them have large sets, and a third have a cluster. */

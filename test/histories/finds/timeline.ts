@@ -199,6 +199,12 @@ export class Timeline {
     );
   }
 
+  /** Whether it would be calm, if one process had not started. */
+  hasOnlyOneStart(from: number): boolean {
+    const [only, another] = this.#disturbances.filter(({ at }) => at > from - SETTLE_MS);
+    return only?.type === 'start' && another === undefined && this.#cuts.size === 0 && this.#isWhole(this.up);
+  }
+
   /** Whether the only fault since 60 s before `from` is that one other node of many, no bridge, is cut off. */
   lacksOnlyOne(machine: Machine, from: number): boolean {
     const [cut, another] = this.#cuts;

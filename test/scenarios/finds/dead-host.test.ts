@@ -29,6 +29,26 @@ describe('an entity whose host is killed', () => {
       }
     }));
 
+  for (const isAsked of [false, true])
+    it(`does not return when another process starts at its address, ${isAsked ? 'after' : 'without'} a find in between`, () =>
+      withFewHolders({}, async (nodes) => {
+        const [host] = farthest(nodes);
+        const name = nodes.nameOf(host);
+        await host.register({ id, data: 1 });
+        nodes.kill(host);
+        await nodes.runtime.sleep(45_000);
+        if (isAsked) await foundByAll(nodes);
+        const next = await nodes.start(name, [closestFirst(nodes)[0] as string]);
+        for (let i = 0; i < 8; i++) {
+          await next.register({ name: `unrelated-${i}` });
+          await nodes.runtime.sleep(1_000);
+          expect(await foundByAll(nodes)).to.deep.equal([undefined]);
+        }
+        await next.register({ id, data: 2 });
+        await nodes.runtime.sleep(1_000);
+        expect(await foundByAll(nodes)).to.deep.equal(['2']);
+      }));
+
   it('gives its successor the next version', () =>
     withFewHolders({}, async (nodes) => {
       const [host, successor] = farthest(nodes);
