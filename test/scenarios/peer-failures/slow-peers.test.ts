@@ -44,9 +44,9 @@ async function longestGapMs(seed: number, roundTripMs: number): Promise<number> 
 describe('an owner whose network turns slow', () => {
   const stepMs = sized(500, 250);
   for (let roundTripMs = stepMs; roundTripMs <= 6_000; roundTripMs += stepMs)
-    it(`leaves its job without an owner for at most 20 s, with round trips of ${roundTripMs} ms`, async () => {
-      for (let seed = 1; seed <= sized(2, 8); seed++)
-        expect(await longestGapMs(seed, roundTripMs), `seed ${seed}`).to.be.at.most(20_000);
+    it(`leaves its job without an owner for at most 10 s, with round trips of ${roundTripMs} ms`, async () => {
+      for (const seed of sized([6, 7], [1, 2, 3, 4, 5, 6, 7, 8]))
+        expect(await longestGapMs(seed, roundTripMs), `seed ${seed}`).to.be.at.most(10_000);
     });
 
   it('blocks none of the many names that it has lost', () =>

@@ -33,6 +33,8 @@ export class BookAtKeeper {
   response: Pledged | undefined;
   /** The last request got no receipt. Only `renew` then tries again. */
   hasFailed = false;
+  /** How long the last request has taken, until its response or its failure. */
+  requestMs = 0;
   readonly #deps: BookAtKeeperDeps;
   readonly #token: Token;
   #edition = NO_EDITION;
@@ -140,6 +142,7 @@ export class BookAtKeeper {
       const sentAt = this.#deps.now();
       const { post } = this.seat;
       const response = await this.#deps.request(this.seat, changes);
+      this.requestMs = this.#deps.now() - sentAt;
       if (response === 'corrected' && ++editions <= MAX_EDITIONS) {
         this.#isRenewalDue = true;
         continue;
