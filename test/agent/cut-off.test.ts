@@ -202,6 +202,26 @@ describe('the instance of the only silent agent of three', () => {
   );
 });
 
+describe('two agents of five', () => {
+  it(
+    'keep the instance of a third that follows the other two, for as long as they reach no majority',
+    story(async ({ world, a, b, c, sleep }) => {
+      const [d, e] = [await world.add(), await world.add()];
+      await put(a, 'cache-1', instance('cache', '10.0.0.1'));
+      await put(c, 'web-1', instance('web', '10.0.0.3'));
+      await sleep(20_000);
+      world.partition([a, b], [c, d, e]);
+      await sleep(25_000);
+      const heal = world.partition([c], [d, e]);
+      await sleep(180_000);
+      expect([await hostsAt(d, 'web'), await hostsAt(d, 'cache')]).to.eql([['10.0.0.3'], []]);
+      heal();
+      await sleep(60_000);
+      expect([await hostsAt(d, 'web'), await warningsOf(d)]).to.eql([['10.0.0.3'], []]);
+    }),
+  );
+});
+
 describe('an agent that restarts in a partition', () => {
   const create = async (machine: Machine, name: string) =>
     outcome(await put(machine, name, { data: 'new' }, { 'if-none-match': '*' }));

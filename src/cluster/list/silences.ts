@@ -46,9 +46,11 @@ export interface SilencesDeps {
 
 export class Silences {
   readonly #deps: SilencesDeps;
-  // Both are bounded by the members.
+  // These are bounded by the members.
   readonly #silent = new Map<ContactId, { readonly diedAt: number; readonly timer: Timer }>();
   readonly #lost = new Set<ContactId>();
+  /** Dead members that are not lost, but were among the silent ones at the verdict. They count against a majority. */
+  readonly #outlived = new Set<ContactId>();
   /** Runs while some members are lost, although most are alive. */
   #returnTimer: Timer | undefined;
   #isStopped = false;
@@ -89,12 +91,21 @@ export class Silences {
         : member?.state === 'suspect' && before?.state === 'alive';
     const isSilence = hasFailed && !this.#deps.members().isRefusing(id);
     if (isSilence && member?.state === 'dead') this.#set({ id, ageMs: 0, isLost: this.#lost.has(id) });
-    if (isSilence && this.#silent.size > this.#lost.size && this.#areMostSilent()) {
-      const undecided = this.after('').filter(({ id, isLost }) => !isLost && !this.#isOutlived(id));
-      for (const silence of undecided) this.#set({ ...silence, isLost: true });
-      this.#deps.onVerdicts(undecided.map(({ id }) => id));
-    }
+    if (isSilence && this.#silent.size > this.#lost.size && this.#areMostSilent()) this.#giveVerdicts();
+    if (member?.state !== 'dead') this.#outlived.delete(id);
     this.#awaitReturns();
+  }
+
+  #giveVerdicts(): void {
+    if (this.#lost.size === 0) this.#outlived.clear();
+    const lost: ContactId[] = [];
+    for (const silence of this.after('').filter(({ isLost }) => !isLost))
+      if (this.#isOutlived(silence.id)) this.#outlived.add(silence.id);
+      else {
+        this.#set({ ...silence, isLost: true });
+        lost.push(silence.id);
+      }
+    this.#deps.onVerdicts(lost);
   }
 
   /** Takes over silences that this process has not seen begin. What it knows itself takes precedence. */
@@ -186,7 +197,7 @@ export class Silences {
     let lead = 0;
     for (const { state, contact } of this.#deps.members().list)
       if (state === 'alive') lead++;
-      else if (state === 'suspect' || this.#lost.has(contact.id)) lead--;
+      else if (state === 'suspect' || this.#lost.has(contact.id) || this.#outlived.has(contact.id)) lead--;
     return lead > 0;
   }
 
