@@ -167,7 +167,7 @@ export class Silences {
     return lead >= 0 || members.isCutOff;
   }
 
-  /** Whether most members have answered since this one's death. It has then fallen silent without them. */
+  /** Whether most members have answered a probe since this member died. If so, it was not cut off together with them. */
   #isOutlived(id: ContactId): boolean {
     const members = this.#deps.members();
     const diedAt = this.#silent.get(id)?.diedAt ?? this.#now;

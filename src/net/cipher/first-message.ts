@@ -73,7 +73,7 @@ export function readFirstMessage(
   return new Refusal('BAD_SECRET', `the peer has ${ours}`);
 }
 
-/** It counts as a lost link, so that requests are repeated on a new one. */
+/** It counts as a lost link, which says nothing about whether the peer runs. */
 export function damaged(): Refusal {
   return new Refusal('LINK_LOST', 'an encrypted message was changed or lost on its way');
 }

@@ -7,7 +7,8 @@
 // return, and a successor's version must follow theirs.
 //
 // Invariant: a host is given up only if its own address has refused the last check, or if it has been out of reach for
-// times.silentNodeMs. Any response or announce of the host ends that.
+// times.silentNodeMs. Any response or announce of the host ends that. `confirmer.ts` also gives up a copy if a new process
+// responds at its address. That is not recorded here, because the new process may register the id at any moment.
 
 import { limits } from '../../../base/limits.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
