@@ -142,6 +142,20 @@ describe('decode', () => {
     );
   });
 
+  it('returns the values in the parts about leases', async () => {
+    const partsOf = (each: object) => {
+      const { lease, watch } = each as FindNode;
+      const { changed, renewal } = each as Ping;
+      return [lease, watch, (each as Nodes).renewMs, changed, renewal];
+    };
+    await fc.assert(
+      fc.property(message, (each) => {
+        expect(partsOf(decode(encode(each)))).to.deep.equal(partsOf(each));
+      }),
+      { numRuns: sized(200, 1_000) },
+    );
+  });
+
   it('decodes or refuses messages whose optional parts were changed', async () => {
     const change = fc.record({ fromEnd: fc.nat(60), byte: fc.oneof(fc.nat(15), fc.nat(255)) });
     await fc.assert(

@@ -153,6 +153,8 @@ const pledged = fc.record({
 });
 
 const has = fc.array(fc.uint8Array({ minLength: 16, maxLength: 16 }), { maxLength: 2 });
+// Short, so that these parts fit beside the others.
+const ids = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }).map(contactIdOfBytes), { maxLength: 3 });
 
 export const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record(
@@ -179,6 +181,8 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       asksSeating: flag,
       asksOwner,
       has,
+      changed: ids,
+      renewal: fc.record({ isWatched: fc.boolean(), ids }),
     },
     { requiredKeys: ['type', 'requestId', 'id'] },
   ),
@@ -192,6 +196,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       seating,
       isOwnerSilent: flag,
       isSame: flag,
+      changed: ids,
     },
     { requiredKeys: ['type', 'requestId'] },
   ),
@@ -205,6 +210,8 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       handedOver: fc.array(handedOver, { minLength: 1, maxLength: 1 }),
       host: contactId,
       freshness,
+      watch: flag,
+      lease: fc.constantFrom('new' as const, 'inUse' as const),
       share,
       known: fc.array(fc.nat(2 ** 32 - 1), { maxLength: 30 }),
       has,
@@ -228,6 +235,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       unsure: fc.constantFrom(...UNSURE),
       hasMore: flag,
       withdrewAll: flag,
+      renewMs: u32,
     },
     { requiredKeys: ['type', 'requestId', 'contacts', 'conflicts'] },
   ),

@@ -23,7 +23,7 @@ export function isFull({ contacts, conflicts }: Pick<Nodes, 'contacts' | 'confli
   return conflicts.length >= limits.contactsInAnnounce || size > limits.frameBytes - 3 * limits.contactBytes;
 }
 
-/** Removes as many ids from the set as fit into the part of a poll, of its answer, or of a share, and returns them. */
+/** Removes as many ids from the set as fit into the part of a notice, a renewal or a share, and returns them. */
 export function takeIdsThatFit<Id extends string>(ids: Set<Id>): readonly Id[] {
   const [batch = []] = batchesOf(limits.partsBytes - limits.envelopeBytes, ids, ({ length }) => 1 + length);
   for (const id of batch) ids.delete(id);

@@ -2,8 +2,10 @@ import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { limits } from '../../../src/base/limits.ts';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.ts';
+import { decode } from '../../../src/base/wire/decode.ts';
 import { encode } from '../../../src/base/wire/encode.ts';
-import { framesOf } from '../../../src/base/wire/frames.ts';
+import { framesOf, takeIdsThatFit } from '../../../src/base/wire/frames.ts';
+import { contactId } from '../../support/arbitraries.ts';
 import { contactOfLength, encodedOf } from '../../support/contacts.ts';
 
 const small = encodedOf('small');
@@ -34,4 +36,25 @@ describe('framesOf', () => {
   });
 
   it('makes no frame for no contacts', () => expect([...framesOf([])]).to.deep.equal([]));
+});
+
+describe('takeIdsThatFit', () => {
+  it('takes every id, in order, in renewals that a receiver accepts', () => {
+    const manyIds = fc.uniqueArray(contactId, { minLength: 400, maxLength: 800 });
+    fc.assert(
+      fc.property(manyIds, (all) => {
+        const left = new Set(all);
+        const taken = [];
+        while (left.size > 0) {
+          const renewal = { isWatched: true, ids: takeIdsThatFit(left) };
+          const ping = { type: 'ping', requestId: 1, id: small.idBytes, renewal } as const;
+          expect(renewal.ids).to.not.be.empty;
+          expect(decode(encode(ping))).to.deep.include({ renewal });
+          taken.push(...renewal.ids);
+        }
+        expect(taken).to.deep.equal(all);
+      }),
+      { numRuns: 5 },
+    );
+  });
 });
