@@ -29,6 +29,7 @@ const benchmarks: Cases = {
   watches: () => import('./watches/main.ts'),
   actors: () => import('./actors/main.ts'),
   growth: () => import('./growth/main.ts'),
+  fresh: () => import('./fresh/main.ts'),
   gone: () => import('./gone/main.ts'),
   steady: () => import('./steady/main.ts'),
   resolve: () => import('./resolve/main.ts'),

@@ -25,6 +25,7 @@ const ANNOUNCE_MS = 250;
 const SETTLE_MS = 30_000;
 const ROUND_TRIP_MS = 20;
 const HOUR_MS = 3_600_000;
+const CACHED_NAMES = Array.from({ length: 100 }, (_, i) => `cart-${i}`);
 
 const loading = exportsOf<Package>(process.argv[2] as string, [
   '',
@@ -66,6 +67,13 @@ class Group {
       if (!location?.isMine) throw new Error(`actor number ${number} has not started`);
     });
     if (announce) await sleep(ANNOUNCE_MS);
+  }
+
+  /** Finds one of the first names, always at the same node, which is not its host. */
+  async findAgain(number: number): Promise<void> {
+    const i = number % CACHED_NAMES.length;
+    if (!(await this.#nodes[(i + 1) % NODES]?.find({ name: CACHED_NAMES[i] as string })))
+      throw new Error(`${CACHED_NAMES[i]} is not found`);
   }
 
   async make(call: Call): Promise<void> {
@@ -121,6 +129,14 @@ const commands = {
   },
 
   measure: (call: Call, width: number, count: number) => costOf(width, count, () => overTcp.make(call)),
+
+  /** The names must have been registered. */
+  async measureCached(count: number): Promise<Cost> {
+    let number = 0;
+    const find = () => overTcp.findAgain(number++);
+    await inFlight(1, CACHED_NAMES.length, find);
+    return costOf(1, count, find);
+  },
 
   async measureStarts(announce: boolean, width: number, count: number): Promise<Cost> {
     const { us, frames, bytes } = await costOf(1, 1, () => overTcp.startActors(announce, width, count));

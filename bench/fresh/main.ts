@@ -1,0 +1,35 @@
+// How soon a crash or a change reaches the caches of readers, and what that costs. FRESH.md has the methods and the figures.
+
+import { type Figure, printFigures, type Run } from '../../test/support/runs/figures.ts';
+import { choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.ts';
+import { record } from '../../test/support/runs/results.ts';
+import { UsageError } from '../../test/support/runs/usage-error.ts';
+import { cpu } from './cpu.ts';
+import { dead, frames } from './frames.ts';
+
+const MEASURES = { frames, dead, cpu };
+const PARTS = Object.keys(MEASURES) as (keyof typeof MEASURES)[];
+const RATIOS: readonly string[] = ['frames', 'dead', 'cpu'];
+
+export const flags = {
+  what: choices(PARTS, `what is measured; ${RATIOS.join(', ')} need --released`, ['frames']),
+  released: text('a built clone of an earlier release'),
+  rounds: integer(1, 99, 'cpu: a figure is their median', 21),
+  seed: seed(1),
+  json: file('where the results are written'),
+};
+
+export type Parameters = Given<typeof flags>;
+
+export async function run(parameters: Parameters): Promise<void> {
+  const ratio = parameters.what.find((part) => RATIOS.includes(part));
+  if (ratio !== undefined && parameters.released === undefined)
+    throw new UsageError(`--what ${ratio} needs --released`);
+  const runs: Record<string, Run> = {};
+  for (const part of parameters.what) {
+    const figures: readonly Figure[] = await MEASURES[part](parameters);
+    runs[part] = { figures };
+  }
+  printFigures(runs);
+  record(parameters.json, { bench: 'fresh', parameters, runs });
+}
