@@ -1,0 +1,126 @@
+// A bridge or a gateway keeps the lease of its own search, and passes its end on.
+
+import { expect } from 'chai';
+import type { Disgover } from '../../../src/index.ts';
+import { memory } from '../../../transports/memory/index.ts';
+import { inNetwork, renamed } from '../../../transports/sockets/in-network.ts';
+import { recordWatch } from '../../support/record-watch.ts';
+import { SimulatedGroup } from '../../support/simulated-group.ts';
+import { isSearch, K, name, Readers, sentDuring } from './readers.ts';
+
+/** Starts five nodes of another transport or of a local network, behind the nodes that have both. */
+async function startSide(group: SimulatedGroup, kind: 'bridge' | 'gateway', side: string, entrances = 1) {
+  const inside = (host: string) =>
+    (kind === 'bridge' ? renamed : inNetwork)(memory({ network: group.network, host, port: 2 }), side);
+  const seeds = [];
+  for (let i = 0; i < entrances; i++) {
+    const host = `${side}-${kind}-${i}`;
+    const transport = [group.transportOf(host), inside(host)];
+    seeds.push((await group.start(host, ['node-0'], { transport })).contact);
+  }
+  const nodes: Disgover[] = [];
+  for (const host of [0, 1, 2, 3, 4].map((i) => `${side}-${i}`))
+    nodes.push(await group.start(host, [], { transport: inside(host), seeds }));
+  return nodes;
+}
+
+type Sides = Record<'outer' | 'north' | 'south', readonly Disgover[]>;
+
+const withSides =
+  (
+    kind: 'bridge' | 'gateway',
+    story: (group: SimulatedGroup, sides: Sides) => Promise<void>,
+    entrances = 1,
+  ) =>
+  () =>
+    new SimulatedGroup(1, { k: K }, { latencyMs: 5 }).run(async (group) => {
+      await group.startMany(8);
+      const outer = group.all.slice(3);
+      const north = await startSide(group, kind, 'north', entrances);
+      const south = kind === 'gateway' ? await startSide(group, kind, 'south', entrances) : [];
+      await group.runtime.sleep(40_000);
+      await story(group, { outer, north, south });
+    });
+
+const WAYS = [
+  ['bridge', 'outer', 'north'],
+  ['bridge', 'north', 'outer'],
+  ['gateway', 'outer', 'north'],
+  ['gateway', 'north', 'outer'],
+  ['gateway', 'north', 'south'],
+] as const;
+
+for (const [kind, from, to] of WAYS)
+  describe(`through a ${kind}, from the ${from} nodes to the ${to} ones,`, () => {
+    for (const by of ['find', 'watch'] as const) {
+      it(
+        `${by} shows each change within a second`,
+        withSides(kind, async (group, sides) => {
+          const [first, second] = sides[from] as [Disgover, Disgover];
+          const readers = new Readers(group, sides[to], by);
+          await readers.getSoon(undefined);
+          for (const [change, make, data] of [
+            ['a new name', () => first.register({ name, data: 1 }), 1],
+            ['an update', () => first.register({ name, data: 2 }), 2],
+            ['a move', () => second.register({ name, data: 3 }).then(() => first.unregister({ name })), 3],
+            ['an unregister', () => second.unregister({ name }), undefined],
+            ['a return', () => first.register({ name, data: 4 }), 4],
+            ['a kill', () => group.kill(first), undefined],
+          ] as const) {
+            await make();
+            await readers.getSoon(data, change);
+          }
+        }),
+      );
+
+      it(
+        `${by} shows a change within a second, after a ${kind} was killed @slow`,
+        withSides(
+          kind,
+          async (group, sides) => {
+            const host = sides[from][0] as Disgover;
+            await host.register({ name, data: 1 });
+            const readers = new Readers(group, sides[to], by);
+            await readers.getSoon(1);
+            group.kill(`north-${kind}-0`);
+            await readers.keepGetting(1, 3_000);
+            await host.register({ name, data: 2 });
+            await readers.getSoon(2);
+          },
+          2,
+        ),
+      );
+    }
+
+    it(
+      'an idle watch does not search, and still shows a change after two minutes @slow',
+      withSides(kind, async (group, sides) => {
+        const host = sides[from][0] as Disgover;
+        await host.register({ name, data: 1 });
+        const readers = new Readers(group, sides[to].slice(-1), 'watch');
+        await group.runtime.sleep(20_000);
+        const sent = await sentDuring(group, () => group.runtime.sleep(100_000));
+        expect(sent.filter(isSearch)).to.have.length(0);
+        await host.register({ name, data: 2 });
+        await readers.getSoon(2);
+      }),
+    );
+  });
+
+describe('beside a gateway, the watches of names of their own network', () => {
+  it(
+    'do not search while nothing changes',
+    withSides('gateway', async (group, { outer }) => {
+      const [host, watcher] = outer as [Disgover, Disgover];
+      const names = ['a', 'b', 'c', 'd', 'e'];
+      for (const name of names) await host.register({ name, data: 1 });
+      const watches = names.map((name) => recordWatch(group, watcher, name));
+      await group.runtime.sleep(20_000);
+      const sent = await sentDuring(group, () => group.runtime.sleep(40_000));
+      expect(sent.filter(isSearch)).to.have.length(0);
+      await host.register({ name: 'c', data: 2 });
+      await group.runtime.sleep(1_000);
+      expect(watches.map((seen) => seen.at(-1)?.contact?.data)).to.deep.equal([1, 1, 2, 1, 1]);
+    }),
+  );
+});

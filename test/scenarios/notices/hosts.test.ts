@@ -1,0 +1,166 @@
+// What readers get when a host loses its links, its power or its voice. Only a refused port is proof of its end.
+
+import { expect } from 'chai';
+import { byRank } from '../../../arbiters/vector-clock.ts';
+import { inGroup, isSearch, name, Readers, sentDuring } from './readers.ts';
+
+const BY_RANK = byRank(({ data }) => Number(data));
+
+describe('the readers of a running host', () => {
+  for (const listen of [true, false]) {
+    const kind = listen ? 'listening' : 'client-only';
+
+    it(
+      `never miss it when a proxy hangs up on all its connections, if it is ${kind}`,
+      inGroup(async ({ group, holders, others, page }) => {
+        const host = await group.start('host', ['node-0'], { listen });
+        await host.register({ name, data: 1 });
+        const readers = new Readers(group, [holders[1], others[0], page]);
+        for (let i = 0; i < 3; i++) {
+          await readers.keepGetting(1, 5_000);
+          group.breakLinks(host);
+        }
+        await readers.keepGetting(1, 5_000);
+      }),
+    );
+
+    it(
+      `never miss it while it is silent for 25 s, if it is ${kind}`,
+      inGroup(async ({ group, holders, others, page, sleep }) => {
+        const host = await group.start('host', ['node-0'], { listen });
+        await host.register({ name, data: 1 });
+        const readers = new Readers(group, [holders[1], others[0], page]);
+        await readers.keepGetting(1, 15_000);
+        const resume = group.pause(host);
+        await Promise.all([sleep(25_000).then(resume), readers.keepGetting(1, 40_000)]);
+      }),
+    );
+  }
+});
+
+describe('the readers of a host that has gone', () => {
+  it(
+    'still get a killed client-only host for 25 s, because a proxy that hangs up looks the same',
+    inGroup(async ({ group, holders, others, page }) => {
+      await page.register({ name, data: 1 });
+      const readers = new Readers(group, [holders[1], others[0]]);
+      await readers.keepGetting(1, 5_000);
+      group.kill(page);
+      await readers.keepGetting(1, 25_000);
+      await readers.use(10_000);
+      await readers.get(undefined);
+    }),
+  );
+
+  it(
+    'get the backup of a killed client-only host within a second',
+    inGroup(async ({ group, holders, others: [backup, other], page }) => {
+      await page.register({ name, data: 2 });
+      await backup.register({ name, data: 1 });
+      const readers = new Readers(group, [holders[1], other, backup]);
+      await readers.getSoon(2);
+      group.kill(page);
+      await readers.getSoon(1);
+    }, BY_RANK),
+  );
+
+  it(
+    'still get a host that has closed without a withdrawal, and then its next process',
+    inGroup(async ({ group, holders, others: [host, other], page }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.keepGetting(1, 1_000);
+      await group.take(host).close({ withdraw: false });
+      await readers.keepGetting(1, 5_000);
+      const restarted = await group.start(group.nameOf(host), [group.nameOf(other)]);
+      await restarted.register({ name, data: 2 });
+      await readers.getSoon(2);
+    }),
+  );
+
+  it(
+    'get its next process within a second, after they have missed the killed one',
+    inGroup(async ({ group, holders, others: [host, other], page }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.get(1);
+      group.kill(host);
+      await readers.getSoon(undefined);
+      const restarted = await group.start(group.nameOf(host), [group.nameOf(other)]);
+      await restarted.register({ name, data: 1 });
+      await readers.getSoon(1);
+    }),
+  );
+
+  it(
+    'miss it at their first find, if it was killed while nobody used its name',
+    inGroup(async ({ group, holders, others: [host, other], page }) => {
+      await host.register({ name, data: 1 });
+      group.kill(host);
+      await new Readers(group, [holders[1], other, page]).getSoon(undefined);
+    }),
+  );
+});
+
+describe('after a loss of power, the readers of a name in use', () => {
+  for (const place of ['others', 'holders'] as const)
+    for (const usedMs of [33_000, 37_000, 41_000])
+      it(
+        `get the backup within 12 s, if the primary is ${place === 'holders' ? 'the closest' : 'no'} holder, after ${usedMs / 1_000} s of use${usedMs > 33_000 ? ' @slow' : ''}`,
+        inGroup(async (scene) => {
+          const { group, holders, others, page } = scene;
+          const [primary, backup] = [scene[place][0], others[1]];
+          await primary.register({ name, data: 2 });
+          await backup.register({ name, data: 1 });
+          const readers = new Readers(group, [holders[1], others[2], page, backup]);
+          await readers.keepGetting(2, usedMs);
+          group.kill(primary, { silent: true });
+          await readers.use(12_000);
+          await readers.get(1);
+        }, BY_RANK),
+      );
+
+  it(
+    'miss a sole host within 51 s',
+    inGroup(async ({ group, holders, others: [host, other], page }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.keepGetting(1, 33_000);
+      group.kill(host, { silent: true });
+      await readers.use(51_000);
+      await readers.get(undefined);
+    }),
+  );
+
+  it(
+    'get the primary again within 12 s of its return',
+    inGroup(async ({ group, holders, others: [primary, backup, other], page }) => {
+      await primary.register({ name, data: 2 });
+      await backup.register({ name, data: 1 });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.keepGetting(2, 10_000);
+      const resume = group.pause(primary);
+      await readers.use(15_000);
+      await readers.get(1);
+      resume();
+      await readers.use(12_000);
+      await readers.get(2);
+    }, BY_RANK),
+  );
+});
+
+describe('a find and a watch of a silent host', () => {
+  it(
+    'differ, and yet do not keep waking each other',
+    inGroup(async ({ group, others: [host, finder], page }) => {
+      await host.register({ name, data: 1 });
+      const [finds, watch] = [new Readers(group, [finder]), new Readers(group, [page], 'watch')];
+      await finds.keepGetting(1, 5_000);
+      group.pause(host);
+      await finds.use(10_000);
+      const sent = await sentDuring(group, () => finds.keepGetting(1, 10_000));
+      await watch.get(undefined);
+      expect(sent.filter((one) => isSearch(one) && one.from === page)).to.have.length(0);
+    }),
+  );
+});

@@ -1,0 +1,251 @@
+// A result is served only until one of its sources sends a notice, ends, or fails a renewal.
+
+import { expect } from 'chai';
+import { closestOf } from '../../../src/base/id/closest-list.ts';
+import { keyOfId } from '../../../src/base/id/key.ts';
+import type { Message } from '../../../src/base/wire/messages.ts';
+import { type Disgover, idOf } from '../../../src/index.ts';
+import { rewriting } from '../../support/overheard.ts';
+import { byDistance } from '../../support/owners.ts';
+import type { SimulatedGroup } from '../../support/simulated-group.ts';
+import { sizeOf } from '../../support/size-of.ts';
+import { inGroup, isSearch, K, name, Readers, type Scene, sentDuring, sourcesDuring } from './readers.ts';
+
+/** Values of `sessionIdleMs`. */
+const [SHORT_MS, LONG_MS] = [60_000, 3_600_000];
+
+/** Starts K nodes that are closer to the name than all holders so far. */
+async function replaceHolders(group: SimulatedGroup): Promise<void> {
+  const hosts = Array.from({ length: 500 }, (_, i) => `new-${i}`);
+  const candidates = hosts.map((host) => ({ host, key: keyOfId(idOf(host)) }));
+  const closest = closestOf(keyOfId(idOf(name)), candidates, K).map(({ host }) => host);
+  for (const host of closest) await group.start(host, ['node-0']);
+  expect(byDistance(group, name).slice(0, K)).to.deep.equal(closest);
+}
+
+const readerOf = ({ others, page }: Scene, kind: string) => (kind === 'listening' ? others[1] : page);
+
+for (const by of ['find', 'watch'] as const)
+  for (const kind of ['listening', 'client-only'])
+    describe(`${by} at a ${kind} node shows a change within a second`, () => {
+      const ENDS: Readonly<Record<string, (group: SimulatedGroup, source: Disgover) => unknown>> = {
+        'has closed': (group, source) => group.take(source).close(),
+        'was killed': (group, source) => group.kill(source),
+        'has lost its connections': (group, source) => group.breakLinks(source),
+        'has restarted': async (group, source) => {
+          group.kill(source);
+          await group.start(group.nameOf(source), [group.nameOf(group.all[0] as Disgover)]);
+        },
+      };
+
+      for (const [end, happen] of Object.entries(ENDS))
+        it(
+          `after its source ${end}`,
+          inGroup(async (scene) => {
+            const { group, others } = scene;
+            await others[0].register({ name, data: 1 });
+            let readers!: Readers;
+            const sources = await sourcesDuring(group, () => {
+              readers = new Readers(group, [readerOf(scene, kind)], by);
+              return readers.getSoon(1);
+            });
+            for (const source of sources.filter((one) => one !== others[0]).slice(0, 2))
+              await happen(group, source);
+            await others[0].register({ name, data: 2 });
+            await readers.getSoon(2);
+            await others[0].register({ name, data: 3 });
+            await readers.getSoon(3);
+          }),
+        );
+
+      it(
+        'after its own connections broke',
+        inGroup(async (scene) => {
+          const { group, others } = scene;
+          await others[0].register({ name, data: 1 });
+          const readers = new Readers(group, [readerOf(scene, kind)], by);
+          await readers.getSoon(1);
+          group.breakLinks(readerOf(scene, kind));
+          await others[0].register({ name, data: 2 });
+          await readers.getSoon(2);
+        }),
+      );
+
+      for (const before of [1, undefined])
+        it(
+          `after closer nodes have replaced the sources of its ${before ? 'result' : 'miss'}`,
+          inGroup(async (scene) => {
+            const { group, others } = scene;
+            if (before) await others[0].register({ name, data: before });
+            const readers = new Readers(group, [readerOf(scene, kind)], by);
+            await readers.getSoon(before);
+            await replaceHolders(group);
+            await others[0].register({ name, data: 2 });
+            await readers.getSoon(2);
+          }),
+        );
+
+      for (const side of ['reader', 'holders'])
+        it(
+          `although idle sessions are soon closed by the ${side}`,
+          inGroup(
+            async ({ group, others: [host], sleep }) => {
+              const own = {
+                listen: kind === 'listening',
+                sessionIdleMs: side === 'reader' ? SHORT_MS : LONG_MS,
+              };
+              const readers = new Readers(group, [await group.start('far-reader', ['node-0'], own)], by);
+              await host.register({ name, data: 0 });
+              for (const [i, restMs] of [5_000, 12_000, 25_000, 70_000].entries()) {
+                await readers.getSoon(i);
+                await sleep(restMs);
+                await host.register({ name, data: i + 1 });
+              }
+              await readers.getSoon(4);
+              await sleep(25_000);
+              group.kill(host);
+              await readers.getSoon(undefined);
+            },
+            { sessionIdleMs: side === 'holders' ? SHORT_MS : LONG_MS },
+          ),
+        );
+    });
+
+describe('a holder that closer nodes have replaced', () => {
+  it(
+    'no longer relies on its own replica',
+    inGroup(async ({ group, holders, others: [host] }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, holders);
+      await readers.getSoon(1);
+      await replaceHolders(group);
+      await host.register({ name, data: 2 });
+      await readers.getSoon(2);
+    }),
+  );
+});
+
+describe('a source that loses power', () => {
+  for (const [by, withinMs] of [
+    ['find', 30_000],
+    ['watch', 1_000],
+  ] as const)
+    it(
+      `hides a change from ${by} for at most ${withinMs / 1_000} s`,
+      inGroup(async ({ group, others: [host], page }) => {
+        await host.register({ name, data: 1 });
+        let readers!: Readers;
+        const [source] = await sourcesDuring(group, () => {
+          readers = new Readers(group, [page], by);
+          return readers.getSoon(1);
+        });
+        group.kill(source as Disgover, { silent: true });
+        await Promise.all([
+          host.register({ name, data: 2 }),
+          readers.use(withinMs).then(() => readers.get(2)),
+        ]);
+      }),
+    );
+});
+
+describe('a lost notice', () => {
+  const withoutNotice = (message: Message) =>
+    message.type === 'ping' && message.changed ? { ...message, changed: undefined } : message;
+  const startDeaf = (group: SimulatedGroup) =>
+    group.start('deaf', ['node-0'], {
+      transport: rewriting(group.transportOf('deaf', { listen: false }), withoutNotice),
+    });
+
+  for (const before of [1, undefined])
+    it(
+      `leaves a cached ${before ? 'result' : 'miss'} for at most 30 s`,
+      inGroup(async ({ group, others: [host] }) => {
+        if (before) await host.register({ name, data: before });
+        const readers = new Readers(group, [await startDeaf(group)]);
+        await readers.get(before);
+        await host.register({ name, data: 2 });
+        await readers.getSoon(before);
+        await readers.use(29_250);
+        await readers.get(2);
+      }),
+    );
+
+  it(
+    'is repeated to a watch in the response to its next renewal',
+    inGroup(async ({ group, others: [host], sleep }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, [await startDeaf(group)], 'watch');
+      await sleep(5_000);
+      await host.register({ name, data: 2 });
+      await readers.getSoon(1);
+      await sleep(17_000);
+      await readers.get(2);
+    }),
+  );
+});
+
+describe('a notice', () => {
+  it(
+    'counts although it overtakes the search that it ends',
+    inGroup(async ({ group, holders, others: [host], page, sleep }) => {
+      // A watch waits for two holders, so the first one's notice can come before the second one's response.
+      for (const [i, holder] of holders.entries()) group.slowDown(holder, 60 * i);
+      for (let delayMs = 0; delayMs <= 200; delayMs += 10) {
+        const name = `db-${delayMs}`;
+        await host.register({ name, data: 1 });
+        const update = sleep(Math.max(0, delayMs - 60)).then(() => host.register({ name, data: 2 }));
+        const find = sleep(Math.max(0, 60 - delayMs)).then(() => page.find({ name }, { agree: 3 }));
+        await Promise.all([update, find]);
+        await sleep(1_000);
+        expect((await page.find({ name }))?.data, name).to.equal(2);
+      }
+    }),
+  );
+
+  it(
+    'counts although the change came while the holder waited for the former host',
+    inGroup(async ({ group, others: [former, next], page, sleep }) => {
+      await former.register({ name, data: 1 });
+      await sleep(35_000);
+      group.slowDown(former, 150);
+      await Promise.all([page.find({ name }), sleep(20).then(() => next.register({ name, data: 2 }))]);
+      await new Readers(group, [page]).getSoon(2);
+    }),
+  );
+
+  it(
+    'has no effect if it comes from a node that is no source',
+    inGroup(async ({ group, others: [host, stranger], sleep }) => {
+      let isForging = false;
+      const forge = (message: Message) =>
+        isForging && message.type === 'ping' ? { ...message, changed: [idOf(name)] } : message;
+      const transport = rewriting(group.transportOf('far-reader'), forge);
+      const reader = await group.start('far-reader', ['node-0'], { transport });
+      await host.register({ name, data: 1 });
+      await sleep(1_000);
+      const readers = new Readers(group, [reader]);
+      await readers.get(1);
+      isForging = true;
+      await stranger.ping(reader.contact);
+      isForging = false;
+      const sent = await sentDuring(group, () => readers.getSoon(1));
+      expect(sent.filter(isSearch)).to.have.length(0);
+    }),
+  );
+});
+
+describe('a reader whose cache overflows', () => {
+  it(
+    'serves no result whose lease it has dropped @slow',
+    inGroup(async ({ group, others: [host], page }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, [page]);
+      await readers.get(1);
+      for (let round = 0; round < 25; round++)
+        await Promise.all(Array.from({ length: 100 }, (_, i) => page.find({ name: `${round} ${i}` })));
+      expect(sizeOf(page, 'cache')).to.be.at.most(1_000);
+      await host.register({ name, data: 2 });
+      await readers.getSoon(2);
+    }),
+  );
+});
