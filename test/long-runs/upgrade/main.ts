@@ -14,10 +14,12 @@ import { rollControlled } from './agents/controlled.ts';
 import { openFolders, roll } from './agents/parts.ts';
 import { rollKeepers } from './keepers.ts';
 import { inOneGroup, keptApart } from './nodes.ts';
+import { followChanges } from './notices.ts';
 import { rollWithSet } from './rolling-set.ts';
 
 const PARTS = [
   'nodes',
+  'notices',
   'folders',
   'rolling',
   'pool',
@@ -71,6 +73,8 @@ function partsOf(
   };
   return {
     nodes: async () => gate('nodes / processes of both releases in one group', await inOneGroup(packages)),
+    notices: async () =>
+      gate('notices / until cached finds and watches show a change', await followChanges(packages)),
     folders: () => openFolders(packages, given.folders, given.seed),
     rolling: () => roll(packages, scratch),
     pool: async () => gate('pool / a set through a rolling upgrade', await rollWithSet(packages, scratch)),

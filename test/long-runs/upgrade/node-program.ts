@@ -14,6 +14,7 @@ export interface Start {
   readonly seeds: readonly (Contact | string)[];
   /** Whether `data.members` is a grow-only set. */
   readonly hasSets?: boolean;
+  readonly isClientOnly?: boolean;
   readonly secret?: string | undefined;
 }
 
@@ -23,14 +24,14 @@ const said = { warnings: [] as string[], refusals: [] as string[] };
 process.on('warning', ({ message }) => said.warnings.push(message));
 
 const calls = {
-  async start({ folder, seeds, hasSets, secret }: Start) {
+  async start({ folder, seeds, hasSets, isClientOnly, secret }: Start) {
     const { Disgover, gSet, tcp } = await exportsOf<Package>(folder, [
       '',
       '/arbiters/g-set',
       '/transports/tcp',
     ]);
     node = await Disgover.start({
-      transport: tcp({ host: '127.0.0.1' }),
+      transport: tcp(isClientOnly ? { listen: false } : { host: '127.0.0.1' }),
       ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
       ...(secret && { secret }),
       ...(hasSets && gSet({ path: 'members' })),
@@ -48,6 +49,7 @@ const calls = {
   },
 
   find: async (name: string) => (await node.find({ name }, { fresh: true }))?.data,
+  findCached: async (name: string) => (await node.find({ name }))?.data,
 
   /** From now on, `watched` has the name's latest data. */
   watch(name: string) {

@@ -9,7 +9,7 @@ import type { Figure } from '../../support/runs/figures.ts';
 import { holdsSoon } from './agents/mixed-cluster.ts';
 import type { Calls, Start } from './node-program.ts';
 
-const PROGRAM = new URL('./node-program.ts', import.meta.url);
+export const PROGRAM = new URL('./node-program.ts', import.meta.url);
 /** The release of the seed, and that of the node that dials it. */
 const DIRECTIONS = [
   ['old', 'new'],
@@ -70,7 +70,7 @@ async function fillSet(nodes: readonly Node[]): Promise<number> {
   return countWrong(nodes, (node) => node.call('find', 'pool'), { members });
 }
 
-async function countComplaints(nodes: readonly Node[]): Promise<number> {
+export async function countComplaints(nodes: readonly Node[]): Promise<number> {
   const said = await Promise.all(nodes.map((node) => node.call('said')));
   const complaints = said.flatMap(({ warnings, refusals }) => [...warnings, ...refusals]);
   for (const text of complaints) console.error(`WRONG: ${text}`);
