@@ -85,7 +85,7 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
       const text = JSON.stringify(found);
       const why = found.length === 0 && text !== run.last ? pools.whyEmpty(this.#name) : undefined;
       if (run !== this.#run) return;
-      // A name without endpoints is not cached, so each poll is a lookup.
+      // The pools do not keep a name without endpoints, so each poll may be several requests to an agent.
       const pauseMs = typeof found === 'string' || found.length === 0 ? 5 * POLL_MS : POLL_MS;
       if (pools.isClosed) this.#run = undefined;
       else run.timer = pools.runtime.setTimer(pauseMs, () => void this.#poll());

@@ -53,6 +53,29 @@ for (const listen of [true, false]) {
     );
 
     it(
+      'are seen by cached finds and by other hosts within a second, as they start, move and stop',
+      inGroup(async (nodes) => {
+        const [one, two] = [await startHost(nodes, 'one', listen), await startHost(nodes, 'two', listen)];
+        const gateway = await startHost(nodes, 'gateway', listen, { maxActors: 0 });
+        const readers = [nodes.get('node-1'), nodes.get('gateway')];
+        const foundAfter = async (step?: Promise<unknown>) => {
+          await step;
+          await nodes.runtime.sleep(1_000);
+          return Promise.all(readers.map(async (node) => hostOf(await node.find({ name: 'room/a' }))));
+        };
+        expect(await foundAfter()).to.deep.equal([undefined, undefined]);
+        expect(await foundAfter(one.locate('a'))).to.deep.equal(['one', 'one']);
+        expect(await ownerAt(gateway)).to.equal('one');
+        expect(await foundAfter(one.drain())).to.deep.equal([undefined, undefined]);
+        expect(await foundAfter(two.locate('a'))).to.deep.equal(['two', 'two']);
+        expect(await ownerAt(gateway)).to.equal('two');
+        if (!listen) return;
+        nodes.kill('two');
+        expect(await foundAfter()).to.deep.equal([undefined, undefined]);
+      }),
+    );
+
+    it(
       'are seen by a watch as they start, are taken over and stop',
       inGroup(async (nodes) => {
         const [one, two] = [await startHost(nodes, 'one', listen), await startHost(nodes, 'two', listen)];

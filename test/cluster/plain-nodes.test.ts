@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.ts';
 import { Clusters, listed, stateOf } from '../support/clusters.ts';
 import { idOf } from '../support/ids.ts';
+import { followOutsideChanges } from '../support/outside-changes.ts';
 import { withKey } from '../support/owners.ts';
 import { SimulatedGroup } from '../support/simulated-group.ts';
 
@@ -20,6 +21,42 @@ function mixed(scenario: (world: Clusters) => Promise<void>): Promise<void> {
     await scenario(world);
   });
 }
+
+describe("a member's find of a plain node's name", () => {
+  const withMembers = (scenario: (group: SimulatedGroup) => Promise<void>) => () => {
+    const world = new Clusters();
+    return world.group.run(() => world.joinMany(3).then(() => scenario(world.group)));
+  };
+
+  it(
+    'shows a new name, an update, an unregister and a kill within 200 ms',
+    withMembers((group) =>
+      followOutsideChanges(group, group.get('node-0'), async () => {
+        const found = await group.get('node-1').find<{ host: string }>({ name: 'db' });
+        return found?.data?.host;
+      }),
+    ),
+  );
+
+  for (const end of ['unregisters', 'is killed'])
+    it(
+      `shows a member's own registration within a second, when the plain node that has outranked it ${end}`,
+      withMembers(async (group) => {
+        const members = group.all;
+        const found = () => Promise.all(members.map(async (node) => (await node.find(id))?.data));
+        const plain = await group.start('plain', ['node-0']);
+        await group.get('node-1').register({ id, data: 'member' });
+        await group.runtime.sleep(40_000);
+        expect(await found()).to.deep.equal(Array(3).fill('member'));
+        await plain.register({ id, data: 'plain' });
+        await group.runtime.sleep(1_000);
+        expect(await found()).to.deep.equal(Array(3).fill('plain'));
+        await (end === 'unregisters' ? plain.unregister(id) : group.kill(plain));
+        await group.runtime.sleep(1_000);
+        expect(await found()).to.deep.equal(Array(3).fill('member'));
+      }),
+    );
+});
 
 describe("a member's registration that a plain node has outranked", () => {
   for (const end of ['unregisters', 'crashes'])
