@@ -7,12 +7,15 @@ import { type Abortable, AbortScope } from '../../../base/runtime/abort.ts';
 import { LazyMap } from '../../../base/runtime/lazy-map.ts';
 import type { Freshness } from '../../../base/wire/messages.ts';
 import type { Session } from '../../../net/session/session.ts';
+import type { ReadOptions } from '../../entities/find/reads.ts';
 import { partsOfType } from '../../seed.ts';
+
+export type FindForOther = Freshness & Pick<ReadOptions, 'onLease'>;
 
 /** Without `mayDelegate`, it must not ask another node to search on its behalf, or two nodes could pass a search back and forth. */
 type Find<Found> = (
   id: ContactId,
-  options: Freshness,
+  options: FindForOther,
   signal: Abortable,
   mayDelegate: boolean,
 ) => Promise<Found | undefined>;
@@ -45,7 +48,11 @@ export class FindsForOthers<Found> {
    * Finds the id for `requester`. Gives `undefined` if the id is not found, and a Refusal if too many finds are
    * running or the find fails. Rejects only on internal errors.
    */
-  run(id: ContactId, requester: Session, options: Freshness): Promise<Found | undefined | Refusal> | Refusal {
+  run(
+    id: ContactId,
+    requester: Session,
+    options: FindForOther,
+  ): Promise<Found | undefined | Refusal> | Refusal {
     const finds = this.#findsByRequester.get(requester) ?? { count: 0, abortScope: new AbortScope() };
     if (this.#totalCount >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)
       return RATE_LIMITED;
@@ -63,7 +70,7 @@ export class FindsForOthers<Found> {
   async #findAndFreeSlot(
     id: ContactId,
     requester: Session,
-    options: Freshness,
+    options: FindForOther,
     finds: RunningFinds,
   ): Promise<Found | undefined | Refusal> {
     try {

@@ -1,0 +1,230 @@
+// The holder's side of notices; `find/leases.ts` has the design. A holder remembers whom it has answered about an id: that is a
+// grant. When the id's state changes, or one of its hosts comes into doubt, it tells each of these readers once, and forgets them.
+//
+// Invariant: a response causes at most one notice, and an id that nobody uses causes no check.
+//
+// A notice can overtake a response that waits for a host. So the grant is made before the copies are read, and the response says
+// whether it has ended meanwhile.
+
+import type { ContactId } from '../../../../base/id/contact-id.ts';
+import { keyOfId } from '../../../../base/id/key.ts';
+import { limits } from '../../../../base/limits.ts';
+import { LEASE_ENDED } from '../../../../base/wire/layout.ts';
+import type { Renewal } from '../../../../base/wire/messages.ts';
+import type { Extensions } from '../../../../net/extensions.ts';
+import type { Session } from '../../../../net/session/session.ts';
+import { times } from '../../../times.ts';
+import type { NodeDeps } from '../../deps.ts';
+import { type Lease, OWN_REPLICAS, type Source } from '../../find/lease.ts';
+import type { Leases } from '../../find/leases.ts';
+import { type Entry, type Grant, Grants } from './grants.ts';
+import { type Reader, RemoteReader } from './reader.ts';
+import { isSameState, type State, stateOf } from './state.ts';
+import { UsedHosts, type UsedHostsDeps } from './used-hosts.ts';
+
+export interface ReadersDeps extends UsedHostsDeps, Pick<NodeDeps, 'alarms' | 'routing'> {
+  readonly extensions: Pick<Extensions, 'reservedForAbsentHost'>;
+  readonly leases: Pick<Leases, 'endAt' | 'keep' | 'release' | 'use'>;
+}
+
+/** What a search says about its result. */
+export interface Use {
+  readonly isInUse: boolean;
+  readonly isWatched: boolean;
+}
+
+/** Nodes often join together, and share one look at all ids. */
+const JOIN_DELAY_MS = 250;
+
+export class Readers {
+  readonly #deps: ReadersDeps;
+  readonly #grants = new Grants((id, grant) => this.#onGrantEnded(id, grant));
+  readonly #usedHosts: UsedHosts;
+  readonly #remoteReaders = new WeakMap<Session, RemoteReader>();
+  readonly #ownReader: Reader;
+  #isChecking = false;
+  #isJoinPending = false;
+
+  constructor(deps: ReadersDeps) {
+    this.#deps = deps;
+    this.#usedHosts = new UsedHosts(deps);
+    this.#ownReader = { reach: undefined, notify: (id) => deps.leases.endAt(OWN_REPLICAS, [id]) };
+    deps.contacts.held.onChange = (id) => this.endIfChanged(id);
+    deps.contacts.registrations.onChange(({ id }) => this.endIfChanged(id));
+    deps.hostChecks.doubts.onChange = (host) => {
+      for (const entry of this.#grants.entriesOfHost(host)) this.#grants.end(entry);
+    };
+  }
+
+  get bytes(): Pick<Grants, 'bytesOfFinds' | 'bytesOfWatches'> {
+    return this.#grants;
+  }
+
+  /**
+   * Promises the reader one notice. Call it before the copies are read, and take `renewMs` as the response is made.
+   * Returns `undefined` if this node might not see a change.
+   */
+  grant(id: ContactId, source: Source, use: Use): Pick<Grant, 'renewMs'> | undefined {
+    const reader = this.#readerOf(source);
+    const state = this.#stateOf(id);
+    if (state.copies.length === 0 && !this.#wouldHold(id, reader)) return undefined;
+    return this.#add(id, state, reader, use);
+  }
+
+  /** Like `grant`, for the result of a search on the reader's behalf. Returns `renewMs`. */
+  grantOnBehalf(lease: Lease, session: Session, use: Use): number | undefined {
+    if (!lease.isCovered) return lease.hasEnded ? LEASE_ENDED : undefined;
+    const grant = this.#add(lease.id, this.#stateOf(lease.id), this.#readerOf(session), use, lease);
+    return lease.hasEnded ? LEASE_ENDED : grant?.renewMs;
+  }
+
+  /** Records that the reader uses the ids. Returns those for which it has no grant. */
+  renew(source: Source, { ids, isWatched }: Renewal): readonly ContactId[] {
+    const reader = this.#readerOf(source);
+    return ids.filter((id) => {
+      this.endIfChanged(id);
+      const entry = this.#grants.entryOf(id);
+      const grant = entry && this.#grants.grantOf(entry, reader);
+      if (entry === undefined || grant === undefined) return true;
+      if (isWatched) {
+        entry.watchedUntil = grant.until = this.#now + times.leaseMs;
+        this.#usedHosts.confirmOldCopies(id);
+      }
+      this.#use(entry, grant);
+      return false;
+    });
+  }
+
+  endIfChanged(id: ContactId, state?: State): void {
+    const entry = this.#grants.entryOf(id);
+    if (entry !== undefined && !isSameState(entry.state, state ?? this.#stateOf(id))) this.#grants.end(entry);
+  }
+
+  /** This node's own result for the id has ended, and with it what it has found for others. */
+  passOn(id: ContactId): void {
+    const entry = this.#grants.entryOf(id);
+    if (entry !== undefined) this.#grants.end(entry, ({ lease }) => lease !== undefined);
+  }
+
+  /** Somebody may have missed this node's id. And hosts may now announce to it, instead of us. */
+  onNodeAdded(id: ContactId): void {
+    const entry = this.#grants.entryOf(id);
+    if (entry !== undefined) this.#grants.end(entry);
+    if (!this.#isJoinPending && this.#grants.bytesOfFinds + this.#grants.bytesOfWatches > 0)
+      void this.#endIfNoHolder();
+  }
+
+  onSessionClosed(session: Session): void {
+    this.#remoteReaders.get(session)?.close();
+  }
+
+  dropExpired(): void {
+    const now = this.#now;
+    for (const entry of this.#grants.entries()) this.#grants.end(entry, ({ until }) => until < now);
+    this.#usedHosts.dropExpired();
+  }
+
+  get #now(): number {
+    return this.#deps.options.runtime.now();
+  }
+
+  #readerOf(source: Source): Reader {
+    if (source === OWN_REPLICAS) return this.#ownReader;
+    const known = this.#remoteReaders.get(source);
+    if (known !== undefined) return known;
+    const reader = new RemoteReader(source, this.#deps);
+    if (source.endedBy !== undefined) reader.close();
+    this.#remoteReaders.set(source, reader);
+    return reader;
+  }
+
+  #stateOf(id: ContactId): State {
+    const { contacts, extensions } = this.#deps;
+    return stateOf(contacts.copiesOf(id), extensions.reservedForAbsentHost(id) !== undefined);
+  }
+
+  /** Whether a host would announce the id to this node. Nodes have no replicas, so only a node itself knows its contact. */
+  #wouldHold(id: ContactId, { reach }: Reader): boolean {
+    const { routing } = this.#deps;
+    const key = keyOfId(id);
+    return routing.storedContactOf({ key }) === undefined && !routing.isTooFarToHold(key, reach);
+  }
+
+  #isHost({ copies }: State): boolean {
+    return copies.some(({ host }) => host === this.#deps.self.contact.id);
+  }
+
+  #add(id: ContactId, state: State, reader: Reader, use: Use, lease?: Lease): Grant | undefined {
+    const now = this.#now;
+    this.endIfChanged(id, state);
+    this.#grants.makeRoom(now);
+    const grant = lease?.hasEnded ? undefined : this.#grants.add(id, state, reader, use.isWatched);
+    if (grant === undefined) return undefined;
+    grant.until = now + times.leaseMs;
+    // Nobody checks this node for its readers, so they must do that if it is a host.
+    const checkMs = state.copies.length > 1 ? times.rivalledCheckMs : times.soleCheckMs;
+    grant.renewMs = this.#isHost(state) ? checkMs : times.leaseMs;
+    if (lease !== undefined) this.#restOn(grant, lease);
+    if (use.isInUse) this.#use(this.#grants.entryOf(id) as Entry, grant);
+    return grant;
+  }
+
+  /** A reader may both watch and find an id. Its grant then keeps the lease of the watch, which lasts longer. */
+  #restOn(grant: Grant, lease: Lease): void {
+    const { leases } = this.#deps;
+    if (grant.lease?.isWatched && !lease.isWatched) return;
+    leases.keep(lease);
+    if (grant.lease !== undefined) leases.release(grant.lease);
+    grant.lease = lease;
+  }
+
+  #onGrantEnded(id: ContactId, grant: Grant): void {
+    grant.renewMs = LEASE_ENDED;
+    if (grant.lease !== undefined) this.#deps.leases.release(grant.lease);
+    if (grant.until >= this.#now) grant.reader.notify(id);
+  }
+
+  /** A use counts for as long as the reader may serve the result. */
+  #use(entry: Entry, { until, lease }: Grant): void {
+    const usedUntil = until - (times.leaseMs - limits.cacheMs);
+    entry.usedUntil = Math.max(entry.usedUntil, usedUntil);
+    if (lease !== undefined) this.#deps.leases.use(lease, usedUntil);
+    this.#checkHosts(entry, this.#now);
+    if (!this.#isChecking) void this.#checkWhileUsed();
+  }
+
+  #checkHosts(entry: Entry, dueBy: number): void {
+    entry.hosts ??= this.#usedHosts.hostsOf(entry.id);
+    this.#usedHosts.check(entry.id, entry.hosts, entry.watchedUntil > this.#now, dueBy);
+  }
+
+  /** Each round also looks for the changes that have no event: a copy has expired, or the cluster has decided about its host. */
+  async #checkWhileUsed(): Promise<void> {
+    this.#isChecking = true;
+    for (let isUsed = true; isUsed;) {
+      await this.#deps.alarms.sleep(times.checkRoundMs);
+      const now = this.#now;
+      const used = [...this.#grants.entries()].filter(({ usedUntil }) => usedUntil > now);
+      for (const entry of used) {
+        this.endIfChanged(entry.id);
+        // A host that would be due before the next round is checked in this one.
+        if (entry.grants !== undefined) this.#checkHosts(entry, now + 0.9 * times.checkRoundMs);
+      }
+      isUsed = used.length > 0;
+    }
+    this.#isChecking = false;
+  }
+
+  async #endIfNoHolder(): Promise<void> {
+    const { alarms, routing, options } = this.#deps;
+    if (routing.size < options.replicas) return;
+    this.#isJoinPending = true;
+    await alarms.sleep(JOIN_DELAY_MS);
+    this.#isJoinPending = false;
+    for (const entry of [...this.#grants.entries()]) {
+      const key = keyOfId(entry.id);
+      if (this.#isHost(entry.state) || !routing.isTooFarToHold(key)) continue;
+      this.#grants.end(entry, ({ reader, lease }) => !lease && routing.isTooFarToHold(key, reader.reach));
+    }
+  }
+}
