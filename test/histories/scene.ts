@@ -17,8 +17,8 @@ export abstract class Scene<Played extends History = History, Host = never> {
   readonly secret: { readonly secret?: Uint8Array };
   readonly runtime: VirtualRuntime;
   readonly network: SimulatedNetwork;
-  /** `exact` counts the checks in which the model allowed only one outcome. */
-  readonly counts = { checks: 0, exact: 0 };
+  /** `exact` counts the checks in which the model allowed only one outcome, and `prompt` those in which it demanded a notice. */
+  readonly counts = { checks: 0, exact: 0, prompt: 0 };
   /** What has happened, for people. */
   readonly story: string[] = [];
   /** The line of the story with the first failure of each kind. A kind is one broken promise. */
@@ -81,9 +81,10 @@ export abstract class Scene<Played extends History = History, Host = never> {
     });
   }
 
-  count(isExact: boolean): void {
+  count(isExact: boolean, isPrompt = false): void {
     this.counts.checks++;
     if (isExact) this.counts.exact++;
+    if (isPrompt) this.counts.prompt++;
   }
 
   fail(kind: string, host: Host | undefined, text: string): void {

@@ -29,6 +29,7 @@ async function stop(scene: FindScene, machine: Machine, how: Stop): Promise<void
     scene.registrations.delete(one);
   const entries = scene.entries.filter(({ host }) => host === machine);
   for (const entry of entries) entry.endingAt = Math.min(entry.endingAt, scene.now);
+  machine.hasLeftCopies = how === 'closes without withdrawals';
   const close = () => machine.node.close({ withdraw: how === 'closes' });
   await scene.timeline.stop(machine, how === 'is killed' ? undefined : close);
   for (const entry of entries) end(scene, entry);

@@ -10,11 +10,14 @@ import {
   faultOf,
   hasOneOutcome,
   isSet,
+  isStricter,
   MAX_AGE_MS,
+  NOTICE_MS,
   SLACK_MS,
   type View,
 } from './model.ts';
 import type { FindScene, Reading, Registration } from './scene.ts';
+import { noticeMsOf, signOfEnd } from './soundness.ts';
 import type { Machine } from './timeline.ts';
 
 export interface Asked {
@@ -52,6 +55,8 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
     maxAgeMs: isCalm && !history.isMixed ? maxAgeMs : MAX_AGE_MS,
     isAlive: asked.alive === true,
     isCalm,
+    noticeMs: Infinity,
+    signOfEnd: (entry) => signOfEnd(scene, entry),
     reaches: (host) => isSteady && timeline.haveReached(finder, host, from),
     // A relay's empty answer is silence, so a host that only dials denies nothing.
     isDenied: ({ host }) =>
@@ -87,6 +92,15 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
   };
 }
 
+/** The view of a find or a watch, which notices keep fresh. */
+function withNotices(scene: FindScene, finder: Machine, name: string, view: View<Machine>): View<Machine> {
+  const noticeMs = noticeMsOf(scene, finder, name, view.from);
+  if (noticeMs === Infinity) return view;
+  // `alive` may leave out a slow host.
+  if (noticeMs > NOTICE_MS && view.isAlive) return { ...view, noticeMs };
+  return { ...view, noticeMs, reaches: ({ stoppedAt }) => stoppedAt > scene.now };
+}
+
 function describe(scene: FindScene, { host, values, rank, from, endedAt }: Entry<Machine>): string {
   const end = endedAt === Infinity ? 'now' : scene.secondsOf(endedAt);
   return `${values} (node ${host.slot}, rank ${rank}, ${scene.secondsOf(from)} to ${end})`;
@@ -99,22 +113,26 @@ function compare(
   entries: readonly Entry<Machine>[],
   view: View<Machine>,
   contact: Contact | undefined,
+  promptView = view,
 ): void {
   const { kit } = scene;
   const values = contact && kit.valuesOf(contact);
   for (const value of values ?? []) scene.found.add(value);
   if (values && call.startsWith('find') && (view.isCalm || call.includes('fresh')))
     scene.sightings.push({ values, at: view.from });
-  const want = expected(kit.rule, entries, view);
+  const lenient = expected(kit.rule, entries, view);
+  const want = promptView === view ? lenient : expected(kit.rule, entries, promptView);
   const fault = faultOf(entries, want, values);
   // A miss of an id that no host has ever had proves little.
-  if (entries.length > 0) scene.count(hasOneOutcome(kit.rule, want));
+  if (entries.length > 0) scene.count(hasOneOutcome(kit.rule, want), isStricter(want, lenient));
   if (fault === undefined && !scene.isTraced) return;
   const least = isSet(kit.rule) ? `at least [${[...new Set([...want.must, ...want.kept])]}] of` : 'one of';
   const text = `${call} gives ${values ?? 'undefined'}; allowed: ${least} [${want.may}]${want.canMiss ? ' or a miss' : ''}`;
   if (fault === undefined) return scene.trace(machine, text);
   const [verb = ''] = call.split(' ');
-  const kind = `${/find|ping/.test(verb) ? '' : `${verb}: `}${fault}${view.isCalm ? '' : ', during faults'}`;
+  const isOnlyLate = faultOf(entries, lenient, values) === undefined;
+  const when = isOnlyLate ? ', although all is sound' : view.isCalm ? '' : ', during faults';
+  const kind = `${/find|ping/.test(verb) ? '' : `${verb}: `}${fault}${when}`;
   scene.fail(kind, machine, `${text}. Entries: ${entries.map((one) => describe(scene, one)).join(', ')}`);
 }
 
@@ -189,7 +207,8 @@ export async function find(
     return undefined;
   }
   if (finder.stoppedAt <= scene.now) return contact;
-  compare(scene, finder, call, scene.entriesOf(name), viewOf(scene, finder, name, from, asked), contact);
+  const view = viewOf(scene, finder, name, from, asked);
+  compare(scene, finder, call, scene.entriesOf(name), view, contact, withNotices(scene, finder, name, view));
   if (contact === undefined) return undefined;
   const last = scene.readings.findLast((one) => one.machine === finder && one.name === name && one.at < from);
   checkGrowth(scene, finder, call, last, contact);
@@ -211,17 +230,17 @@ async function ping(scene: FindScene, asker: Machine, { name, host, entry }: Reg
   compare(scene, asker, call, scene.entriesOf(name), viewOf(scene, asker, name, from, {}), contact);
 }
 
-/** Compares the last value of each watch whose node has been in the network for 30 s. */
-function checkWatches(scene: FindScene): void {
+/** Compares the last value of each watch whose node has been in the network for 30 s, or has sound links and holders. */
+export function checkWatches(scene: FindScene): void {
   const { timeline, now, history } = scene;
   for (const { machine, name, from, last } of scene.watches) {
-    if (!timeline.running.includes(machine) || !(timeline.isCalm(now) || timeline.isSteady(machine, now)))
-      continue;
-    // Across bridges, a watch polls with finds.
+    if (!timeline.running.includes(machine)) continue;
     const maxAgeMs = history.isMixed ? MAX_AGE_MS : WATCH_MS;
     const view = viewOf(scene, machine, name, now, { alive: true, maxAgeMs });
+    const promptView = withNotices(scene, machine, name, view);
+    if (promptView === view && !view.isCalm && !timeline.isSteady(machine, now)) continue;
     if (last !== undefined)
-      compare(scene, machine, `watch ${name}`, scene.entriesOf(name), view, last.contact);
+      compare(scene, machine, `watch ${name}`, scene.entriesOf(name), view, last.contact, promptView);
     else if (view.isCalm && from < now - WATCH_MS) scene.fail('watch without a value', machine, name);
   }
 }

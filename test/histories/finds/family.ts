@@ -8,6 +8,7 @@ import { directoryOperations } from './claims.ts';
 import { historyOf, historyOfSets, type Kind, names } from './history.ts';
 import { MAX_AGE_MS, SLACK_MS } from './model.ts';
 import { type Action, operations } from './operations.ts';
+import { keepReading } from './readers.ts';
 import { FindScene } from './scene.ts';
 import { SETTLE_MS } from './timeline.ts';
 
@@ -46,6 +47,7 @@ export const finds: Family<FindScene> = {
     for (let count = 0; count < nodes; count++) await scene.start(scene.timeline.newPlace());
     // A quarter of the histories write while the network is new.
     await scene.sleep(seed % 4 === 0 ? 0 : SETTLE_MS);
+    if (scene.history.hasReaders) void scene.guarded(() => keepReading(scene));
   },
 
   async step(scene, { kind, waitMs = 0 }, choose) {

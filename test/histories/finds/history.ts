@@ -58,6 +58,8 @@ export interface FindHistory extends History<Kind> {
   readonly hasLenientNodes?: boolean;
   /** Whether the seeds are keepers. Otherwise no node claims. */
   readonly hasKeepers?: boolean;
+  /** Whether a few nodes keep each name in their caches; see `readers.ts`. */
+  readonly hasReaders?: boolean;
   /** The nodes that join a cluster: all, or three of each four. */
   readonly members?: 'all' | 'most';
 }
@@ -148,6 +150,7 @@ function variantOf(seed: number, weights: Partial<Record<Variant, number>>): Fin
     steps: withReports(seed, steps),
     hasLenientNodes: seed % 8 === 7,
     hasKeepers: !isSet(kits[history.arbiter].rule),
+    hasReaders: oneIn(chooser(seed + 0.625e9), 2),
     isPrefixed: variant === 'prefixed',
     ...(choose([false, true]) && history.k === 20 && !history.replicas && { replicas: choose([4, 5]) }),
   };

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { type Entry, expected, faultOf, hasOneOutcome, type Rule, type View } from './model.ts';
+import { type Entry, expected, faultOf, hasOneOutcome, isStricter, type Rule, type View } from './model.ts';
 
 const NOW = 1_000_000;
 
@@ -26,6 +26,8 @@ function allowed(rule: Rule, entries: Entry[], view: Partial<View> = {}) {
     maxAgeMs: 30_000,
     isAlive: false,
     isCalm: true,
+    noticeMs: Infinity,
+    signOfEnd: () => 'proof',
     reaches: (host) => entries.some((one) => one.host === host && one.endedAt === Infinity),
     isGivenUp: () => false,
     isDenied: () => false,
@@ -101,5 +103,68 @@ describe('the model of finds', () => {
     expect(faultOfSet('set', [1])).to.equal('set has lost its merge');
     expect(faultOfSet('set with leases', [1, 2])).to.equal('ended contact');
     expect(faultOfSet('set with leases', [1])).to.equal(undefined);
+  });
+
+  context('while links and holders are sound', () => {
+    // A host has just stopped, so the network is not calm.
+    const sound = { isCalm: false, noticeMs: 1_000 };
+    const [justOver, justUnder] = [NOW - 1_001, NOW - 999];
+
+    it('allows a replaced version for a second', () => {
+      const updatedAt = (at: number) => [entry(1, 1, { endedAt: at }), entry(2, 2, { from: at })];
+      expect(allowed('greatest', updatedAt(justUnder), sound).may).to.deep.equal([1, 2]);
+      expect(allowed('greatest', updatedAt(justOver), sound).may).to.deep.equal([2]);
+    });
+
+    it('allows the miss of a new name for a second', () => {
+      expect(allowed('greatest', [entry(1, 1, { from: justUnder })], sound).canMiss).to.equal(true);
+      expect(allowed('greatest', [entry(1, 1, { from: justOver })], sound).canMiss).to.equal(false);
+    });
+
+    it('allows a withdrawn contact, or that of a host whose port refuses, for a second', () => {
+      expect(allowed('greatest', [entry(1, 1, { endedAt: justUnder })], sound).may).to.deep.equal([1]);
+      expect(allowed('greatest', [entry(1, 1, { endedAt: justOver })], sound).may).to.deep.equal([]);
+    });
+
+    it('allows a host that has only hung up, unless a living one has the name or the find asks for one', () => {
+      const [dead, backup] = [entry(2, 2, { endedAt: justOver }), entry(1, 1)];
+      const view = { ...sound, signOfEnd: () => 'hang-up' as const };
+      expect(allowed('greatest', [dead], view).may).to.deep.equal([2]);
+      expect(allowed('greatest', [dead, backup], view).may).to.deep.equal([1]);
+      expect(allowed('greatest', [dead], { ...view, isAlive: true }).may).to.deep.equal([]);
+    });
+
+    it('allows a host that has ended without a sign for 30 s, also beside a living one', () => {
+      const view = { ...sound, signOfEnd: () => undefined };
+      const mayAt = (endedAt: number) =>
+        allowed('greatest', [entry(1, 1), entry(2, 2, { endedAt })], view).may;
+      expect(mayAt(NOW - 29_000)).to.deep.equal([1, 2]);
+      expect(mayAt(NOW - 33_000)).to.deep.equal([1]);
+    });
+
+    it('demands a new member of a set, and drops an ended one only if the set has leases', () => {
+      const entries = [entry(1, 0, { endedAt: justOver }), entry(2, 0, { from: justOver })];
+      expect(allowed('set', entries, sound)).to.deep.include({ must: [2], may: [1, 2] });
+      expect(allowed('set with leases', entries, sound)).to.deep.include({ must: [2], may: [2] });
+    });
+
+    it('allows more time on slow links, but never more than maxAgeMs', () => {
+      const entries = [entry(1, 1), entry(2, 2, { from: NOW - 3_000 })];
+      expect(allowed('greatest', entries, { noticeMs: 3_500 }).may).to.deep.equal([1, 2]);
+      expect(allowed('greatest', entries, { noticeMs: 3_500, maxAgeMs: 0 }).may).to.deep.equal([2]);
+    });
+
+    it('lets a slow host lose to a worse one, but allows no miss', () => {
+      const want = allowed('greatest', [entry(1, 1), entry(2, 2)], { ...sound, noticeMs: 3_500 });
+      expect(want).to.deep.include({ may: [1, 2], canMiss: false });
+    });
+
+    it('is stricter than otherwise only soon after a change', () => {
+      const isStricterAt = (from: number) => {
+        const entries = [entry(1, 1), entry(2, 2, { from })];
+        return isStricter(allowed('greatest', entries, sound), allowed('greatest', entries));
+      };
+      expect([justUnder, justOver, NOW - 33_000].map(isStricterAt)).to.deep.equal([false, true, false]);
+    });
   });
 });

@@ -1,5 +1,8 @@
 // What a find may return: the arbiter's result for the current registrations of the hosts. The model knows
 // no holders and no copies, and shares no code with the engine. Times are milliseconds.
+//
+// A result may be as old as `maxAgeMs`. But while links and holders are sound, a second is the limit: the find then has each
+// change and each end from before that second, whether it is cached or not. `soundness.ts` says when that holds.
 
 export type Rule = 'greatest' | 'later wins a tie' | 'signed' | 'set' | 'set with leases';
 
@@ -7,6 +10,8 @@ export type Rule = 'greatest' | 'later wins a tie' | 'signed' | 'set' | 'set wit
 export const MAX_AGE_MS = 30_000;
 /** For messages under way. */
 export const SLACK_MS = 2_000;
+/** While links and holders are sound and fast, a change reaches every reader within this time. */
+export const NOTICE_MS = 1_000;
 
 /** One version of one host's registration. A time is `Infinity` until it has come. */
 export interface Entry<Host = unknown> {
@@ -35,7 +40,11 @@ export interface View<Host = unknown> {
   readonly isAlive: boolean;
   /** The last fault ended 60 s ago. */
   readonly isCalm: boolean;
-  /** The node has been in one network with this running host for 30 s. */
+  /** The time within which a change reaches the node. It is `Infinity` unless links and holders are sound. */
+  readonly noticeMs: number;
+  /** How sound holders learn that the entry has ended: by a `proof`, by a mere `hang-up` of its host, or not at all. */
+  signOfEnd(entry: Entry<Host>): 'proof' | 'hang-up' | undefined;
+  /** The host runs, and the node has been in one network with it for 30 s, or all is sound. */
   reaches(host: Host): boolean;
   /** The host of the ended entry, or its next process, has been there to deny it for 30 s. */
   isDenied(entry: Entry<Host>): boolean;
@@ -72,6 +81,8 @@ export function beats(rule: Rule, a: Entry, b: Entry): boolean {
 /** `entries`: all that were ever registered under one id. */
 export function expected<Host>(rule: Rule, entries: readonly Entry<Host>[], view: View<Host>): Expected {
   const horizon = view.from - view.maxAgeMs - SLACK_MS;
+  const noticed = Math.max(horizon, view.from - view.noticeMs);
+  const isSound = view.noticeMs < Infinity;
   const lives = (entry: Entry) => entry.endingAt > view.to;
   // A signed version binds after its end, and its withdrawal has the next `seq`.
   const isBarred = (entry: Entry) =>
@@ -81,17 +92,21 @@ export function expected<Host>(rule: Rule, entries: readonly Entry<Host>[], view
     );
   const reached = entries.filter((entry) => view.reaches(entry.host) && !isBarred(entry));
   const isLast = (entry: Entry) => entries.findLast(({ host }) => host === entry.host) === entry;
-  const sure = reached.filter(
-    (entry) => view.isCalm && lives(entry) && isLast(entry) && entry.sureAt < horizon,
-  );
+  // A slow host may count as silent, and so lose to one that the arbiter does not prefer.
+  const isFast = view.isCalm || view.noticeMs <= NOTICE_MS;
+  const sure = reached.filter((entry) => isFast && lives(entry) && isLast(entry) && entry.sureAt < noticed);
 
   const unexpired = entries.filter((entry) => entry.endedAt + entry.ttlMs + MAX_AGE_MS >= horizon);
-  const confirmed = unexpired.filter((entry) => entry.endedAt >= horizon || view.isTrusted(entry));
+  const signOf = (entry: Entry<Host>) =>
+    isSound && entry.endedAt < noticed ? view.signOfEnd(entry) : undefined;
+  const confirmed = unexpired.filter(
+    (entry) => (entry.endedAt >= horizon && signOf(entry) === undefined) || view.isTrusted(entry),
+  );
   const silent = unexpired.filter(
-    (entry) => !view.isAlive && !view.isDenied(entry) && !view.isGivenUp(entry),
+    (entry) => !view.isAlive && signOf(entry) !== 'proof' && !view.isDenied(entry) && !view.isGivenUp(entry),
   );
 
-  let registeredUntil = horizon;
+  let registeredUntil = noticed;
   for (const { sureAt, endingAt } of reached.toSorted((a, b) => a.sureAt - b.sureAt))
     if (sureAt <= registeredUntil) registeredUntil = Math.max(registeredUntil, endingAt);
   const canMiss = registeredUntil <= view.to;
@@ -166,4 +181,14 @@ export function faultOf(entries: readonly Entry[], want: Expected, values: reado
 export function hasOneOutcome(rule: Rule, { canMiss, may, must, kept }: Expected): boolean {
   if (canMiss) return may.length === 0;
   return may.length === (isSet(rule) ? new Set([...must, ...kept]).size : 1);
+}
+
+/** Whether `want` forbids a result that `other` allows. */
+export function isStricter(want: Expected, other: Expected): boolean {
+  const demanded = [...other.must, ...other.kept];
+  return (
+    (other.canMiss && !want.canMiss) ||
+    other.may.some((value) => !want.may.includes(value)) ||
+    want.must.some((value) => !demanded.includes(value))
+  );
 }

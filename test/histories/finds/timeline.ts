@@ -41,10 +41,21 @@ export interface Machine extends Place {
   stoppedAt: number;
   hasEnded?: boolean;
   wasKilled?: boolean;
+  /** It has closed with `withdraw: false`. */
+  hasLeftCopies?: boolean;
 }
 
-/** `upheaval`: any fault beyond the start or the stop of one node. */
-type Disturbance = 'start' | 'stop' | 'upheaval';
+/** `links`: a fault of links begins or ends. `upheaval`: any other fault beyond the start or the stop of one node. */
+type Disturbance = 'start' | 'stop' | 'links' | 'upheaval';
+const isRough = (type: Disturbance | undefined) => type === 'links' || type === 'upheaval';
+
+/** A cut, a pause, a loss of frames or a slow node. */
+export interface LinkFault {
+  /** The addresses that it cuts off. `undefined`: it has no clear sides. */
+  readonly group: readonly string[] | undefined;
+  /** What it adds to a round trip. That is `Infinity` unless it only delays. */
+  readonly roundTripMs: number;
+}
 
 export class Timeline {
   /** Every process that has ever started. */
@@ -52,9 +63,8 @@ export class Timeline {
   readonly #scene: Scene<FindHistory>;
   readonly #history: FindHistory;
   readonly #disturbances: { readonly type: Disturbance; readonly at: number }[] = [];
-  /** The addresses that each current fault of links cuts off. `undefined`: it has no clear sides. */
-  readonly #cuts = new Set<{ readonly group: readonly string[] | undefined }>();
-  readonly #pastCuts: { readonly from: number; readonly to: number }[] = [];
+  readonly #cuts = new Set<LinkFault>();
+  readonly #pastCuts: (LinkFault & { readonly from: number; readonly to: number })[] = [];
   #places = 0;
   /** When the last listening node stopped, and took all copies along. */
   #emptiedAt = -Infinity;
@@ -180,7 +190,7 @@ export class Timeline {
 
   /** Returns the function that makes the node fast again. */
   slowDown({ address }: Machine, roundTripMs: number): () => void {
-    return this.#fault([address], this.#scene.slowDown(address, roundTripMs));
+    return this.#fault([address], this.#scene.slowDown(address, roundTripMs), roundTripMs);
   }
 
   disturb(type: Disturbance): void {
@@ -236,15 +246,27 @@ export class Timeline {
   isSteady(machine: Machine, from: number): boolean {
     const { isMixed, hasDialOnly } = this.#history;
     const recent = this.#disturbances.filter(({ at }) => at > from - REJOIN_MS);
-    if (recent.length > (isMixed || hasDialOnly ? 0 : 1) || recent[0]?.type === 'upheaval') return false;
+    if (recent.length > (isMixed || hasDialOnly ? 0 : 1) || isRough(recent[0]?.type)) return false;
     const side = this.up.filter((other) => this.#isLinked(machine, other));
     return side.length >= 0.65 * this.up.length && this.#isWhole(side);
   }
 
   /** Whether nodes have only come and gone one by one, from a minute before `from` on. */
   isGentle(from: number): boolean {
-    const isRough = this.#disturbances.some(({ type, at }) => type === 'upheaval' && at > from - SETTLE_MS);
-    return !isRough && this.#emptiedAt < from && this.#cuts.size === 0 && !this.#history.isMixed;
+    const wasRough = this.#disturbances.some(({ type, at }) => isRough(type) && at > from - SETTLE_MS);
+    return !wasRough && this.#emptiedAt < from && this.#cuts.size === 0 && !this.#history.isMixed;
+  }
+
+  /** Whether the group is whole, and its nodes have come and gone only one by one, from a minute before `from` on. */
+  isOrderly(from: number): boolean {
+    const since = from - SETTLE_MS;
+    const hadUpheaval = this.#disturbances.some(({ type, at }) => type === 'upheaval' && at > since);
+    return !hadUpheaval && this.#emptiedAt < since && this.#isWhole(this.up);
+  }
+
+  /** The faults of links that have lasted at any time from a minute before `from` on. */
+  linkFaults(from: number): LinkFault[] {
+    return [...this.#cuts, ...this.#pastCuts.filter(({ to }) => to > from - SETTLE_MS)];
   }
 
   /**
@@ -267,13 +289,14 @@ export class Timeline {
     );
   }
 
-  /** The listening nodes that were closest to the name at that time, in a network of one transport. */
-  holdersOf(name: string, at: number): Machine[] {
+  /** The listening nodes that were closest to the name at that time. Each transport has holders of its own. */
+  holdersOf(name: string, at: number, transport?: string): Machine[] {
     const { k, replicas = k } = this.#history;
     const target = positionOf(name);
     const distanceOf = ({ node }: Machine) => positionOf(Buffer.from(node.id, 'base64')) ^ target;
     return this.machines
       .filter(({ startedAt, stoppedAt, isClientOnly }) => startedAt <= at && at < stoppedAt && !isClientOnly)
+      .filter(({ transports }) => transport === undefined || transports.includes(transport))
       .sort((a, b) => Number(distanceOf(a) - distanceOf(b)))
       .slice(0, replicas);
   }
@@ -310,16 +333,16 @@ export class Timeline {
     return hasSettled && this.#cuts.size === 0 && !this.#history.isMixed && listening.length >= 3;
   }
 
-  #fault(group: readonly string[] | undefined, repair: () => void): () => void {
-    const cut = { group };
+  #fault(group: readonly string[] | undefined, repair: () => void, roundTripMs = Infinity): () => void {
+    const cut = { group, roundTripMs };
     const from = this.now;
     this.#cuts.add(cut);
-    this.disturb('upheaval');
+    this.disturb('links');
     return () => {
       repair();
       this.#cuts.delete(cut);
-      this.#pastCuts.push({ from, to: this.now });
-      this.disturb('upheaval');
+      this.#pastCuts.push({ ...cut, from, to: this.now });
+      this.disturb('links');
     };
   }
 }

@@ -34,7 +34,7 @@ async function runFamily(family: Family, parameters: Parameters) {
   const { seed: first, seeds, only, trace } = parameters;
   const wrong: number[] = [];
   const byKind = new Map<string, History[]>();
-  let [checks, exact] = [0, 0];
+  let [checks, exact, prompt] = [0, 0, 0];
   const before = process.cpuUsage();
   for (let seed = first; seed < first + seeds; seed++) {
     const history = adjusted(family.historyOf(seed, parameters.steps), parameters);
@@ -44,6 +44,7 @@ async function runFamily(family: Family, parameters: Parameters) {
     });
     checks += counts.checks;
     exact += counts.exact;
+    prompt += counts.prompt;
     if (failures.size === 0) continue;
     wrong.push(seed);
     for (const kind of failures.keys()) byKind.set(kind, [...(byKind.get(kind) ?? []), history]);
@@ -58,6 +59,7 @@ async function runFamily(family: Family, parameters: Parameters) {
     { name: 'checks', value: checks, unit: '' },
     // A model that allows several outcomes in most checks finds few faults.
     { name: 'checks that allow one outcome', value: (100 * exact) / Math.max(1, checks), unit: '%' },
+    ...(prompt > 0 ? [{ name: 'checks that demand a notice', value: prompt, unit: '' }] : []),
     { name: 'processor time of a history', value: (user + system) / 1_000 / seeds, unit: 'ms' },
   ];
   return { figures, wrong };

@@ -15,6 +15,8 @@ export type Half = 'kept' | 'upgraded';
 export class MixedScene extends FindScene {
   /** Every wrong answer. `failures` has only the first of each kind. */
   readonly wrong: { readonly kind: string; readonly half: Half }[] = [];
+  /** A result that rests on a node of the release may be 30 s old. */
+  override readonly hasNotices = false;
   readonly #released: Build;
   readonly #network: Network;
 

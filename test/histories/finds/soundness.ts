@@ -1,0 +1,55 @@
+// When a change must reach a reader within a second. This is judged only from the faults that the history has applied.
+//
+// Links and holders are *sound* for a reader and a name if, during the last minute:
+// - no cut, pause or loss of frames has touched a node on the way of a notice: the reader, a host, a holder, a bridge or a relay;
+// - nodes have come and gone only one by one, and no seed has started. Any of them may have been killed, also a holder.
+//
+// A slow node on that way does not end the promise, but lengthens the second. The minute is the 30 s in which a group mends
+// itself, and the 30 s for which a result from that time may be cached.
+
+import { type Entry, MAX_AGE_MS, NOTICE_MS, type View } from './model.ts';
+import type { FindScene } from './scene.ts';
+import { type Machine, SETTLE_MS } from './timeline.ts';
+
+/** A change may take a lookup, dials with their handshakes, an announce, a notice, and the search of a bridge. */
+const ROUND_TRIPS = 10;
+
+/** The time within which a change of the name reaches the reader. It is `Infinity` unless links and holders are sound. */
+export function noticeMsOf(scene: FindScene, reader: Machine, name: string, from: number): number {
+  const { timeline } = scene;
+  if (!scene.hasNotices || !timeline.isOrderly(from)) return Infinity;
+  const faults = timeline.linkFaults(from);
+  const way = faults.length === 0 ? [] : wayOf(scene, reader, name, from);
+  const onTheWay = faults.filter(({ group }) => way.some(({ address }) => group?.includes(address) ?? true));
+  const ms = NOTICE_MS + ROUND_TRIPS * Math.max(0, ...onTheWay.map(({ roundTripMs }) => roundTripMs));
+  return ms < MAX_AGE_MS ? ms : Infinity;
+}
+
+/**
+ * A withdrawal is proof, and so is the refused port of a killed host. Where closed ports do not refuse, the holders only see the
+ * host hang up. They see nothing of a client-only host, and a host that closes without withdrawals wants its copies served.
+ */
+export function signOfEnd(
+  scene: FindScene,
+  { host, endingAt }: Entry<Machine>,
+): ReturnType<View['signOfEnd']> {
+  if (endingAt < host.stoppedAt) return 'proof';
+  if (!host.wasKilled) return host.hasLeftCopies ? undefined : 'proof';
+  if (host.isClientOnly) return undefined;
+  return scene.network.closedPorts === 'refused' ? 'proof' : 'hang-up';
+}
+
+/** The nodes that a change may pass. Any listening node may be the relay of a client-only host. */
+function wayOf(scene: FindScene, reader: Machine, name: string, from: number): readonly Machine[] {
+  const { timeline } = scene;
+  const since = from - SETTLE_MS;
+  const hosts = scene.entriesOf(name).flatMap(({ host, endedAt }) => (endedAt > since ? host : []));
+  const isRelayed = hosts.some(({ isClientOnly }) => isClientOnly);
+  const holders = ['tcp', 'ws'].flatMap((transport) =>
+    [since, scene.now].flatMap((at) => timeline.holdersOf(name, at, transport)),
+  );
+  const between = timeline.machines.filter(
+    (one) => one.transports.length > 1 || (isRelayed && !one.isClientOnly),
+  );
+  return [reader, ...hosts, ...holders, ...between];
+}
