@@ -107,7 +107,7 @@ for (const [kind, from, to] of WAYS)
     );
   });
 
-describe('beside a gateway, the watches of names of their own network', () => {
+describe('beside two gateways, the watches of names of their own network', () => {
   it(
     'do not search while nothing changes',
     withSides('gateway', async (group, { outer }) => {
@@ -121,6 +121,21 @@ describe('beside a gateway, the watches of names of their own network', () => {
       await host.register({ name: 'c', data: 2 });
       await group.runtime.sleep(1_000);
       expect(watches.map((seen) => seen.at(-1)?.contact?.data)).to.deep.equal([1, 1, 2, 1, 1]);
+    }),
+  );
+});
+
+describe("while another site's gateway is down, a find behind a gateway", () => {
+  it(
+    'shows a change of an outer name within a second',
+    withSides('gateway', async (group, { outer, north }) => {
+      const host = outer[0] as Disgover;
+      await host.register({ name, data: 1 });
+      group.kill('south-gateway-0');
+      const readers = new Readers(group, north);
+      await readers.getSoon(1);
+      await host.register({ name, data: 2 });
+      await readers.getSoon(2);
     }),
   );
 });

@@ -1,11 +1,12 @@
 // A response causes at most one notice, and only the use of a name causes checks of its host.
 
 import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.ts';
 import { byRank } from '../../../arbiters/vector-clock.ts';
 import { type Disgover, idOf } from '../../../src/index.ts';
 import { recordWatch } from '../../support/record-watch.ts';
-import { SimulatedGroup } from '../../support/simulated-group.ts';
-import { inGroup, isNotice, isSearch, name, Readers, type Sent, sentDuring } from './readers.ts';
+import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.ts';
+import { inGroup, isNotice, isSearch, name, Readers, type Scene, type Sent, sentDuring } from './readers.ts';
 
 const isResponseOf = (host: Disgover) => (sent: Sent) => sent.from === host && sent.message.type === 'pong';
 
@@ -168,6 +169,49 @@ describe('an idle watch', () => {
       expect(sent.filter(isSearch)).to.have.length(0);
     }),
   );
+
+  const member = (node: Disgover, element: string) => node.register({ name, data: { of: [element] } });
+  /** The nodes `a` and `b` are hosts. */
+  const STATES: Record<
+    string,
+    [(scene: Scene, a: Disgover, b: Disgover) => Promise<unknown>, StartOptions?]
+  > = {
+    'a missing name': [async () => {}],
+    'a killed host': [({ group }, a) => a.register({ name }).then(() => group.kill(a))],
+    'a silent host': [({ group }, a) => a.register({ name }).then(() => group.pause(a))],
+    'the backup of a silent host': [
+      async ({ group }, a, b) => {
+        await b.register({ name, data: 1 });
+        await a.register({ name, data: 2 });
+        group.pause(a);
+      },
+      byRank(({ data }) => Number(data)),
+    ],
+    "a watcher's own name": [({ page }) => page.register({ name })],
+    'a grow-only set': [(_, a, b) => member(a, 'a').then(() => member(b, 'b')), gSet({ path: 'of' })],
+    'a set with leases, one of whose hosts is silent': [
+      async ({ group }, a, b) => {
+        await member(a, 'a');
+        await member(b, 'b');
+        group.pause(a);
+      },
+      gSet({ path: 'of', leases: true }),
+    ],
+  };
+
+  for (const [state, [prepare, options]] of Object.entries(STATES))
+    it(
+      `of ${state} does not search either`,
+      inGroup(async (scene) => {
+        const { group, holders, others, page, sleep } = scene;
+        const watchers = [holders[1], others[2], page];
+        for (const node of watchers) recordWatch(group, node, name);
+        await prepare(scene, others[0], others[1]);
+        await sleep(70_000);
+        const searches = (await sentDuring(group, () => sleep(60_000))).filter(isSearch);
+        expect([...new Set(searches.map(({ from }) => group.nameOf(from)))]).to.deep.equal([]);
+      }, options),
+    );
 
   it('does not search among 300 watchers of one holder either, and all see a change within a second @slow', () =>
     new SimulatedGroup().run(async (group) => {

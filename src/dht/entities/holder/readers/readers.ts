@@ -71,9 +71,12 @@ export class Readers {
     return this.#add(id, state, reader, use);
   }
 
-  /** Like `grant`, for the result of a search on the reader's behalf. Returns `renewMs`. */
+  /**
+   * Like `grant`, for the result of a search on the reader's behalf. Returns `renewMs`. If the lease might miss a change, a watch
+   * gets no grant, so that it keeps searching. A find still gains from the notices that do come.
+   */
   grantOnBehalf(lease: Lease, session: Session, use: Use): number | undefined {
-    if (!lease.isCovered) return lease.hasEnded ? LEASE_ENDED : undefined;
+    if (!lease.isCovered && use.isWatched) return lease.hasEnded ? LEASE_ENDED : undefined;
     const grant = this.#add(lease.id, this.#stateOf(lease.id), this.#readerOf(session), use, lease);
     return lease.hasEnded ? LEASE_ENDED : grant?.renewMs;
   }
