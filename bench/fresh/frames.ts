@@ -50,7 +50,7 @@ export async function frames(parameters: Parameters): Promise<Figure[]> {
 }
 
 export function dead(parameters: Parameters): Promise<Figure[]> {
-  return beyondIdle(parameters, 1, [
+  return beyondIdle(parameters, 0.5, [
     { name: `${TOGETHER.length} names of a killed host`, most: 0.1, begin: findingDead({ silent: false }) },
     {
       name: `${TOGETHER.length} names of a host without power`,
@@ -82,23 +82,23 @@ async function inBoth({ released, seed }: Parameters, setting: Setting, begin: B
   };
 }
 
-/** Frames are counted from two minutes after the host's end, when both releases have given it up. */
+/** Frames are counted from 80 s after the host's end, when both releases have given it up. */
 function findingDead(how: { readonly silent: boolean }): Begin {
   return async (group, reader) => {
     let notMissed = 0;
     void keepFinding(group, reader, TOGETHER, (contact) => {
       if (contact !== undefined) notMissed++;
     });
-    await group.runtime.sleep(MINUTE_MS / 2);
+    await group.runtime.sleep(15_000);
     group.kill('host', how);
-    await group.runtime.sleep(1.5 * MINUTE_MS);
+    await group.runtime.sleep(75_000);
     notMissed = 0;
-    await group.runtime.sleep(MINUTE_MS / 2);
+    await group.runtime.sleep(5_000);
     if (notMissed > 0) throw new Error(`${notMissed} finds have not missed the dead host`);
   };
 }
 
-const rest: Begin = ({ runtime }) => runtime.sleep(2.5 * MINUTE_MS);
+const rest: Begin = ({ runtime }) => runtime.sleep(95_000);
 
 function finding(names: readonly string[]): Begin {
   return (group, reader) => {

@@ -5,15 +5,22 @@ import { choices, file, type Given, integer, seed, text } from '../../test/suppo
 import { record } from '../../test/support/runs/results.ts';
 import { UsageError } from '../../test/support/runs/usage-error.ts';
 import { cpu } from './cpu.ts';
+import { pages, readers } from './crowds.ts';
+import { changes, power } from './delays.ts';
 import { dead, frames } from './frames.ts';
+import { outages } from './outages.ts';
+import { peers } from './peers.ts';
+import { tls } from './tls.ts';
 
-const MEASURES = { frames, dead, cpu };
+const MEASURES = { peers, changes, power, outages, tls, frames, dead, cpu, readers, pages };
 const PARTS = Object.keys(MEASURES) as (keyof typeof MEASURES)[];
 const RATIOS: readonly string[] = ['frames', 'dead', 'cpu'];
 
 export const flags = {
-  what: choices(PARTS, `what is measured; ${RATIOS.join(', ')} need --released`, ['frames']),
+  what: choices(PARTS, `what is measured; ${RATIOS.join(', ')} need --released`, ['peers']),
   released: text('a built clone of an earlier release'),
+  trials: integer(1, 50, 'peers: kills, and changes of each kind', 20),
+  freezes: integer(1, 5, 'peers: hosts that are frozen', 5),
   rounds: integer(1, 99, 'cpu: a figure is their median', 21),
   seed: seed(1),
   json: file('where the results are written'),

@@ -1,4 +1,4 @@
-// How soon finds give up a host that has gone, that they keep one that is only silent for a while, and what that costs. All
+// How soon finds give up a host that has gone while its name was not in use, and what a silent host costs other finds. All
 // parts run in virtual time.
 
 import type { Disgover } from '../../src/index.ts';
@@ -6,14 +6,10 @@ import { type Figure, printFigures, type Run } from '../../test/support/runs/fig
 import { choices, file, type Given, seed, text } from '../../test/support/runs/flags.ts';
 import { record } from '../../test/support/runs/results.ts';
 import { meanOf } from '../../test/support/runs/stats.ts';
-import { ID_OF_KEY, SimulatedGroup } from '../../test/support/simulated-group.ts';
 import { type Build, buildsOf } from '../lib/builds.ts';
+import { atRate, data, NAMES, pick, SIZES, withHost } from '../lib/hosted-names.ts';
 
-const PARTS = ['last', 'outages', 'costs', 'checks'] as const;
-const SIZES = [5, 30, 100];
-const NAMES = Array.from({ length: 20 }, (_, i) => `name-${i}`);
-const data = { url: 'http://10.0.0.7:8080' };
-const HOURS = { maxMs: 24 * 3_600_000 };
+const PARTS = ['last', 'costs', 'checks'] as const;
 
 export const flags = {
   parts: choices(PARTS, 'what is measured; `costs` has gates only with --released', PARTS),
@@ -31,45 +27,10 @@ interface Setting {
 export async function run(parameters: Given<typeof flags>): Promise<void> {
   const setting = { ...(await buildsOf(parameters.released)), seed: parameters.seed };
   const runs: Record<string, Run> = {};
-  for (const part of parameters.parts)
-    runs[part] = { figures: await { last, outages, costs, checks }[part](setting) };
+  for (const part of parameters.parts) runs[part] = { figures: await { last, costs, checks }[part](setting) };
   printFigures(runs);
   record(parameters.json, { bench: 'gone', parameters, runs });
 }
-
-/** Runs a story in a group, with one more node that hosts NAMES. */
-async function withHost<Result>(
-  { build, seed, size, listen = true }: { build: Build; seed: number; size: number; listen?: boolean },
-  story: (group: SimulatedGroup, host: Disgover, others: readonly Disgover[]) => Promise<Result>,
-): Promise<Result> {
-  let result: Result | undefined;
-  await new SimulatedGroup(seed, { build, ...ID_OF_KEY }).run(async (group) => {
-    await group.startMany(size - 1);
-    const others = group.all;
-    const host = await group.start('host', ['node-0'], { listen });
-    await Promise.all(NAMES.map((name) => host.register({ name, data })));
-    await group.runtime.sleep(60_000);
-    result = await story(group, host, others);
-  }, HOURS);
-  return result as Result;
-}
-
-/** Makes a call at each tick, without waiting for the earlier ones. */
-async function atRate<Result>(
-  { runtime }: SimulatedGroup,
-  { count, gapMs }: { count: number; gapMs: number },
-  call: (i: number) => Promise<Result>,
-): Promise<Result[]> {
-  const calls: Promise<Result>[] = [];
-  for (let i = 0; i < count; i++) {
-    calls.push(call(i));
-    await runtime.sleep(gapMs);
-  }
-  return Promise.all(calls);
-}
-
-const pick = <Item>({ runtime }: SimulatedGroup, items: readonly Item[]) =>
-  items[runtime.integer(items.length)] as Item;
 
 /**
  * The host has just been confirmed, which is the worst case. Without power, the time counts from the first find that asks
@@ -97,40 +58,8 @@ async function last({ now: build, seed }: Setting): Promise<Figure[]> {
           names.close();
         });
       const name = `the last result with a ${listen ? 'listening' : 'client-only'} host, ${silent ? 'without power' : 'killed'}`;
-      figures.push({ name, value: Math.max(...seconds), unit: 's', most: silent ? 45 : 35 });
+      figures.push({ name, value: Math.max(...seconds), unit: 's', most: silent ? 45 : listen ? 1 : 35 });
     }
-  return figures;
-}
-
-/** Ten outages of 10 to 28 s, in turn a cut and a pause, of a listening and of a client-only host. */
-async function outages({ now: build, seed }: Setting): Promise<Figure[]> {
-  const figures: Figure[] = [];
-  for (const size of SIZES) {
-    const results: unknown[] = [];
-    for (const listen of [true, false])
-      await withHost({ build, seed, size, listen }, async (group, host, others) => {
-        const find = () =>
-          pick(group, others)
-            .find({ name: pick(group, NAMES) })
-            .catch(() => 'rejected');
-        for (let round = 0; round < 10; round++) {
-          const repair = round % 2 ? group.pause(host) : group.cutOff(host);
-          void group.runtime.sleep(10_000 + 2_000 * round).then(repair);
-          results.push(...(await atRate(group, { count: 150, gapMs: 300 }, find)));
-          await group.runtime.sleep(35_000);
-        }
-      });
-    const countOf = (outcome: unknown) => results.filter((result) => result === outcome).length;
-    figures.push(
-      {
-        name: `misses in ${results.length} finds, among ${size} nodes`,
-        value: countOf(undefined),
-        unit: '',
-        most: 0,
-      },
-      { name: 'rejections', value: countOf('rejected'), unit: '' },
-    );
-  }
   return figures;
 }
 
@@ -140,9 +69,6 @@ async function costs({ now, released, seed }: Setting): Promise<Figure[]> {
       const healthy = Array.from({ length: 600 }, (_, i) => `healthy-${i}`);
       await Promise.all(healthy.map((name) => pick(group, others).register({ name })));
       await group.runtime.sleep(60_000);
-      const { frames } = group.network.counts;
-      await group.runtime.sleep(3_600_000);
-      const idleFrames = group.network.counts.frames - frames;
       const reader = others[0] as Disgover;
       group.kill(host, { silent: true });
       const [ms] = await Promise.all([
@@ -153,17 +79,13 @@ async function costs({ now, released, seed }: Setting): Promise<Figure[]> {
           reader.find({ name: pick(group, NAMES) }).catch(() => {}),
         ),
       ]);
-      return { ms: meanOf(ms), idleFrames };
+      return meanOf(ms);
     });
-  const { ms, idleFrames } = await measure(now);
+  const ms = await measure(now);
   const before = released && (await measure(released));
   return [
     { name: 'a healthy name, beside 20 finds a second of a silent host', value: ms, unit: 'ms' },
-    ...(before ? [{ name: 'over the released time', value: ms / before.ms, unit: '', most: 1.1 }] : []),
-    { name: 'an idle hour of 30 nodes', value: idleFrames, unit: 'frames' },
-    ...(before
-      ? [{ name: 'over the released frames', value: idleFrames / before.idleFrames, unit: '', most: 1.05 }]
-      : []),
+    ...(before ? [{ name: 'over the released time', value: ms / before, unit: '', most: 1.1 }] : []),
   ];
 }
 

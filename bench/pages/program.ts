@@ -1,19 +1,24 @@
-// A process of the benchmark `pages`: the server, or a crowd of pages.
+// A process of the benchmarks `pages` and `fresh --what pages`: the server, or a crowd of pages.
 
 import { subscribe } from 'node:diagnostics_channel';
 import { type Contact, Disgover, ws } from '../../test/support/built/disgover.ts';
 import { serveCalls } from '../../test/support/processes/child.ts';
+import { machineTime } from '../../test/support/processes/machine-time.ts';
+import { inFlight } from '../../test/support/runs/in-flight.ts';
 import { sizeOf } from '../../test/support/size-of.ts';
+import { type CountingTransport, counted } from '../lib/counting-transport.ts';
 import { used } from '../peers/measure-memory.ts';
 
 const AT_ONCE = 8;
 
 let server: Disgover;
 let accepted = 0;
+/** Of each watching page: its transport, and the last data of its watch with the machine's time. */
+const watching: { readonly transport: CountingTransport; data?: unknown; at: number }[] = [];
 
 /** A browser's node keeps no hints either. */
-const startPage = (seed: Contact) =>
-  Disgover.start({ transport: ws({ listen: false }), seeds: [seed], hintBytes: 0 });
+const startPage = (seed: Contact, transport = ws({ listen: false })) =>
+  Disgover.start({ transport, seeds: [seed], hintBytes: 0 });
 
 async function forEach(names: readonly string[], work: (name: string) => Promise<unknown>): Promise<void> {
   for (let i = 0; i < names.length; i += AT_ONCE) await Promise.all(names.slice(i, i + AT_ONCE).map(work));
@@ -34,6 +39,36 @@ const calls = {
   async open({ seed, names }: { seed: Contact; names: readonly string[] }): Promise<void> {
     await forEach(names, async (name) => (await startPage(seed)).register({ name }));
   },
+
+  /** Registers a name at the server, and resolves to the machine's time before the call. */
+  async publish(entity: { name: string; data: number }): Promise<number> {
+    const at = machineTime();
+    await server.register(entity);
+    return at;
+  },
+
+  async watch({ seed, name, count }: { seed: Contact; name: string; count: number }): Promise<void> {
+    await inFlight(AT_ONCE, count, async () => {
+      const page = { transport: counted(ws({ listen: false })), at: 0 };
+      const node = await startPage(seed, page.transport);
+      watching.push(page);
+      const follow = async () => {
+        for await (const contact of node.watch({ name }))
+          Object.assign(page, { data: contact?.data, at: machineTime() });
+      };
+      void follow();
+    });
+  },
+
+  /** How many watching pages have sent a FIND-NODE since the last call. */
+  countSearchers(): number {
+    const count = watching.filter(({ transport }) => transport.sent > 0).length;
+    for (const { transport } of watching) transport.sent = 0;
+    return count;
+  },
+
+  /** When the watches that have this data now have got it. */
+  timesOf: (data: number) => watching.filter((page) => page.data === data).map(({ at }) => at),
 
   /** How many of the pages a further page finds. Each must confirm its name through the server. */
   async find({ seed, names }: { seed: Contact; names: readonly string[] }): Promise<number> {

@@ -1,0 +1,164 @@
+// Real processes beside etcd and Consul. Each host has its name in all registries, so they all meet the same kill at the same
+// moment. A time ends when the last reader has seen the change.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { VirtualRuntime } from '../../test/support/built/disgover.ts';
+import { machineTime } from '../../test/support/processes/machine-time.ts';
+import type { Figure } from '../../test/support/runs/figures.ts';
+import { median } from '../../test/support/runs/stats.ts';
+import type { Parameters } from './main.ts';
+import type { System } from './program.ts';
+import { type Process, Site } from './site.ts';
+
+const PEERS = [
+  'etcd, lease of 5 s',
+  'etcd, lease of 10 s',
+  'Consul, TCP check',
+  'Consul, TTL check',
+] as const;
+const SYSTEMS = ['disgover', ...PEERS] as const;
+/** A change does not depend on the kind of lease or check. */
+const CHANGED_IN = ['disgover', 'etcd, lease of 10 s', 'Consul, TTL check'] as const;
+const CHANGES = { 'a new name after a miss': 'first', 'an update': 'second', 'an unregister': undefined };
+/** The kernel of a frozen process still accepts connections. */
+const BLIND_TO_FREEZES = 'Consul, TCP check';
+/** Longer than the cache of finds lasts, so that the results of the readers have all ages. */
+const SETTLE_MS = 35_000;
+/** The pause before a fault is random, between one and three times this. */
+const GAP_MS = 1_000;
+
+interface Host {
+  readonly name: string;
+  readonly process: Process;
+}
+
+/** The milliseconds of one trial. */
+type Trial = Partial<Record<System, number>>;
+
+export async function peers({ trials, freezes, seed }: Parameters): Promise<Figure[]> {
+  await using site = new Site();
+  await site.start();
+  const hosts: Host[] = [];
+  for (let i = 0; i < freezes + trials; i++) hosts.push(await startHost(site, `host-${i}`));
+  await sleep(SETTLE_MS);
+  const random = new VirtualRuntime({ seed });
+  const pause = () => sleep(GAP_MS * (1 + 2 * random.random()));
+  const changed = await changes(site, trials);
+  // The frozen hosts come first, while they are a small part of the group.
+  const frozen = await freeze(site, hosts.slice(0, freezes), pause);
+  return [...(await kill(site, hosts.slice(freezes), pause)), ...changed, ...frozen];
+}
+
+async function startHost(site: Site, name: string): Promise<Host> {
+  const process = await site.add();
+  await Promise.all(SYSTEMS.map((system) => process.call('write', { system, name, value: 'up' })));
+  await site.tellReaders('use', name);
+  return { name, process };
+}
+
+async function changes(site: Site, trials: number): Promise<Figure[]> {
+  const host = await site.add();
+  await sleep(10_000);
+  const results = new Map<string, Trial[]>();
+  // The first trial warms up, and gets the lease from etcd.
+  for (let i = -1; i < trials; i++) {
+    const name = `change-${i}`;
+    for (const [change, value] of Object.entries(CHANGES)) {
+      const trial: Trial = {};
+      for (const system of CHANGED_IN) {
+        await site.tellReaders('time', system === 'disgover' ? name : undefined);
+        await sleep(100);
+        const at = await host.call('write', { system, name, value });
+        trial[system] = (await site.whenSeen(system, name, value, 50)) - at;
+      }
+      if (i >= 0) results.getOrInsert(change, []).push(trial);
+    }
+  }
+  return [...results].flatMap(([change, some]) =>
+    CHANGED_IN.flatMap((system) => figuresOf(change, system, some)),
+  );
+}
+
+async function freeze(site: Site, hosts: readonly Host[], pause: () => Promise<void>): Promise<Figure[]> {
+  const systems = SYSTEMS.filter((system) => system !== BLIND_TO_FREEZES);
+  const trials = await inTurn(site, hosts, systems, async ({ process }) => {
+    await pause();
+    process.process.kill('SIGSTOP');
+    return machineTime();
+  });
+  const stillPassing = await Promise.all(
+    hosts.map(({ name }) => site.seenSince(BLIND_TO_FREEZES, name, 'up')),
+  );
+  await Promise.all(hosts.map(({ process }) => process.end()));
+  return [
+    ...systems.flatMap((system) => figuresOf('a freeze', system, trials)),
+    {
+      name: `a freeze: ${BLIND_TO_FREEZES}, not seen`,
+      value: stillPassing.filter((since) => since !== undefined).length,
+      unit: `of ${hosts.length}`,
+    },
+  ];
+}
+
+async function kill(site: Site, hosts: readonly Host[], pause: () => Promise<void>): Promise<Figure[]> {
+  const trials = await inTurn(site, hosts, SYSTEMS, async ({ name, process }) => {
+    await site.tellReaders('time', name);
+    await pause();
+    const at = machineTime();
+    await process.end();
+    await sleep(GAP_MS);
+    return at;
+  });
+  const medianOf = (system: System) => median(timesOf(system, trials));
+  return [
+    ...figuresOf('a kill', 'disgover', trials, 1_000),
+    ...PEERS.flatMap((system) => [
+      ...figuresOf('a kill', system, trials),
+      {
+        name: "  the median over disgover's",
+        value: medianOf(system) / medianOf('disgover'),
+        unit: '',
+        least: 30,
+      },
+    ]),
+  ];
+}
+
+/** Ends the hosts one after the other, and does not wait for the registries between them. `end` gives the time of the fault. */
+async function inTurn(
+  site: Site,
+  hosts: readonly Host[],
+  systems: readonly System[],
+  end: (host: Host) => Promise<number>,
+): Promise<Trial[]> {
+  async function follow({ name }: Host, at: number): Promise<Trial> {
+    const whenGone = (system: System) => site.whenSeen(system, name, undefined, 500);
+    await Promise.all(systems.map(whenGone));
+    // It asks again, so that a host which has come back meanwhile counts until its last end.
+    const times = await Promise.all(
+      systems.map(async (system) => [system, (await whenGone(system)) - at] as const),
+    );
+    if (times.some(([, ms]) => ms < 0)) throw new Error(`${name} was missing while it ran`);
+    await site.tellReaders('drop', name);
+    return Object.fromEntries(times);
+  }
+  const trials: Promise<Trial>[] = [];
+  for (const host of hosts) {
+    for (const system of systems) await site.whenSeen(system, host.name, 'up', 10);
+    const trial = follow(host, await end(host));
+    // An early failure must not end the bench before it has ended its processes.
+    trial.catch(() => {});
+    trials.push(trial);
+  }
+  return Promise.all(trials);
+}
+
+const timesOf = (system: System, trials: readonly Trial[]) => trials.map((trial) => trial[system] as number);
+
+function figuresOf(event: string, system: System, trials: readonly Trial[], most?: number): Figure[] {
+  const times = timesOf(system, trials);
+  return [
+    { name: `${event}: ${system}, median`, value: median(times), unit: 'ms' },
+    { name: '  worst', value: Math.max(...times), unit: 'ms', ...(most !== undefined && { most }) },
+  ];
+}
