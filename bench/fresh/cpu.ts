@@ -7,29 +7,39 @@ import { startVersions, type Version } from '../steady/version.ts';
 import { beside, type Comparison } from './beside.ts';
 import type { Parameters } from './main.ts';
 
-const WARMING_ROUNDS = 4;
-const COLD_FINDS = 1_000;
-const CACHED_FINDS = 100_000;
+const WARMING_ROUNDS = 6;
+const COLD_FINDS = 256;
+const CACHED_FINDS = 50_000;
 const WIDTH = 64;
+
+interface Work {
+  /** Is not measured. */
+  prepare?(version: Version): Promise<unknown>;
+  measure(version: Version): Promise<Cost>;
+}
+
+/** Each round has new names, which nobody has found yet. */
+const cold = (width: number): Work => ({
+  prepare: (version) => version.command('measure', 'register', WIDTH, COLD_FINDS),
+  measure: (version) => version.command('measure', 'find', width, COLD_FINDS),
+});
+
+/** The cached finds come last, because they need the names of the others. */
+const WORKS: Record<string, Work> = {
+  [`a cold find, ${WIDTH} in flight`]: cold(WIDTH),
+  'a cold find, one at a time': cold(1),
+  'a cached find': { measure: (version) => version.command('measureCached', CACHED_FINDS) },
+};
 
 export async function cpu({ released, rounds }: Parameters): Promise<Figure[]> {
   const versions = startVersions(released);
-  const inAll = (call: (version: Version) => Promise<unknown>) => Promise.all(versions.map(call));
   const figures: Figure[] = [];
-  const add = async (name: string, measure: (version: Version) => Promise<Cost>) =>
-    figures.push(...beside({ name, unit: 'µs', most: 1.1 }, await inTurns(versions, rounds, measure)));
   try {
-    await inAll((version) => version.command('start'));
-    for (const width of [1, WIDTH]) {
-      const names = (WARMING_ROUNDS + rounds) * COLD_FINDS;
-      await inAll((version) => version.command('measure', 'register', WIDTH, names));
-      await add(`a cold find, ${width} in flight`, (version) =>
-        version.command('measure', 'find', width, COLD_FINDS),
-      );
-    }
-    await add('a cached find', (version) => version.command('measureCached', CACHED_FINDS));
+    await Promise.all(versions.map((version) => version.command('start')));
+    for (const [name, work] of Object.entries(WORKS))
+      figures.push(...beside({ name, unit: 'µs', most: 1.1 }, await inTurns(versions, rounds, work)));
   } finally {
-    await inAll((version) => version.end());
+    await Promise.all(versions.map((version) => version.end()));
   }
   return figures;
 }
@@ -41,10 +51,11 @@ export async function cpu({ released, rounds }: Parameters): Promise<Figure[]> {
 async function inTurns(
   versions: readonly Version[],
   rounds: number,
-  measure: (version: Version) => Promise<Cost>,
+  { prepare, measure }: Work,
 ): Promise<Comparison> {
   const samples: [now: number, released: number][] = [];
   for (let round = 0; round < WARMING_ROUNDS + rounds; round++) {
+    await Promise.all(versions.map((version) => prepare?.(version)));
     const sample: [number, number] = [0, 0];
     for (const i of round % 2 ? [1, 0] : [0, 1]) sample[i] = (await measure(versions[i] as Version)).us;
     if (round >= WARMING_ROUNDS) samples.push(sample);
