@@ -10,8 +10,9 @@ type Define = (command: Command, context: Context, load: (other: Command) => Pro
 
 /** In the order of the help. An empty summary hides a command. Only the typed command is loaded. */
 const commands: readonly [name: string, summary: string, load: () => Promise<{ define: Define }>][] = [
-  ['demo', 'start here: a tour of actors, names, arbiters and hops', () => import('./commands/demo.ts')],
+  ['demo', 'start here: a tour of failover, actors, names and hops', () => import('./commands/demo.ts')],
   ['demo-agent', '', () => import('./demo/demo-agent.ts')],
+  ['demo-database', '', () => import('./demo/demo-database.ts')],
   ['demo-host', '', () => import('./demo/demo-host.ts')],
   ['node', 'run a node until Ctrl-C or SIGTERM', () => import('./commands/node.ts')],
   ['agent', 'run a node with an HTTP interface, beside any application', () => import('./commands/agent.ts')],

@@ -13,17 +13,16 @@ const steps = [
   ['starts', 'host-1', 'host-2', 'host-3', 'oslo'],
   ['add to', 'all', 'others'],
   ['fetches', 'caller', 'caller'],
-  ['closes', 'main'],
   ['searches', 'model', 'model', 'model'],
   ['joins', 'lima', 'cairo', 'quito', 'delhi', 'lima'],
-  ['registers', 'blue', 'green', 'main', 'backup', 'lima', 'lima', 'cairo', 'oslo', 'delhi'],
+  ['registers', 'main', 'backup', 'blue', 'green', 'lima', 'lima', 'cairo', 'oslo', 'delhi'],
   ['asks for', 'delhi'],
   ['resolves', 'delhi'],
   ['offers', 'cairo', 'quito', 'delhi'],
   ['lists', 'oslo'],
-  ['finds', 'caller', 'caller', 'delhi'],
+  ['finds', 'caller', 'caller', 'caller', 'delhi'],
   ['find', 'all', 'all', 'all', 'all'],
-  ['is killed', 'owner', 'lima'],
+  ['is killed', 'main', 'owner', 'lima'],
   ['miss', 'all'],
   ['fails', 'server'],
   ['recovers', 'server'],
@@ -89,6 +88,12 @@ describe('disgover demo', () => {
       expect(step).to.include({ ok: true }).and.to.include.keys('chapter', 'who', 'does', 'ms');
     const hops = objects.filter(({ does }) => does === 'asks for').map(({ hops }) => hops);
     expect(hops).to.deep.equal([1]);
+    const [cold, cached, afterKill] = objects.filter(({ chapter, who }) => chapter === 1 && who === 'caller');
+    expect([cold.result, cached.result]).to.deep.equal([
+      'at main, from the network',
+      'at main, from its cache',
+    ]);
+    expect(afterKill.result).to.match(/^at backup, [\d.,]+ ms after the kill$/);
   });
 
   it('shows the failed steps when an agent is killed, continues, and exits with 1', async () => {
@@ -119,7 +124,7 @@ describe('disgover demo', () => {
     });
 
     it('shows every step, and then answers the commands that it suggests until Ctrl-C', async () => {
-      pids.push(...(await nextPids(demo, 6)));
+      pids.push(...(await nextPids(demo, 8)));
       const [, host, port, name = ''] =
         /dig @(\S+) -p (\d+) (\S+) SRV$/.exec(await demo.line(/^ +dig /)) ?? [];
       const resolver = new Resolver();

@@ -17,7 +17,7 @@ const STORY_MS = 180_000;
 export function define(command: Command, { output, interruption }: Context): void {
   command
     .description(
-      'Shows actors, names, arbiters and hops. Then it starts five agents, which you can try from a browser and another terminal.',
+      'Shows a failover, actors, names and hops. Then it starts five agents, which you can try from a browser and another terminal.',
     )
     .option('--once', 'exit after the tour, with exit code 0 if every step succeeded')
     .option('--failures', 'also show an agent that crashes and returns, and a failing health check')
@@ -64,7 +64,7 @@ function invitation({ cairo, quito }: Cast): string[] {
     `   npx disgover members --watch --agent ${http}`,
     `   npx disgover trace --name mail.example --seed ${quito.address}`,
     '',
-    'Now watch a lookup cross 100 nodes, look into their k-buckets, and let an arbiter decide.',
+    'Now watch a lookup cross 100 nodes, follow a notice to a cache, and let an arbiter decide.',
     'The page of the agents is one click from there:',
     '',
     `   ${http}/explorer`,

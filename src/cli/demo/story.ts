@@ -6,7 +6,7 @@ import { DemoServer } from './demo-server.ts';
 import { Scene } from './scene.ts';
 import type { Stage } from './stage.ts';
 import { showActors } from './uses/actors.ts';
-import { showArbiter } from './uses/arbiter.ts';
+import { showFailover } from './uses/failover.ts';
 import { showHops } from './uses/hops.ts';
 import { showNames } from './uses/names.ts';
 
@@ -19,7 +19,7 @@ const SHOP = { primary: '10.0.7.13:443', standby: '10.0.7.14:443' };
 
 /** Runs the chapters. Each one with agents builds on the state that the previous ones have left. */
 export async function runStory(cast: Cast, stage: Stage, hasFailures: boolean): Promise<void> {
-  for (const show of [showActors, showNames, showArbiter, showHops]) await show(stage);
+  for (const show of [showFailover, showActors, showNames, showHops]) await show(stage);
   const scene = new Scene(
     names.map((name) => cast[name]),
     stage,

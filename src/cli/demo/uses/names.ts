@@ -1,19 +1,23 @@
 // The demo's chapter on names: a caller reaches a server by its name, before and after a move.
 
 import { createServer } from 'node:http';
+import { tcp } from '../../../../transports/tcp/index.ts';
+import { Disgover } from '../../../index.ts';
 import { resolver } from '../../../resolve/index.ts';
 import { listen } from '../demo-server.ts';
 import type { Stage } from '../stage.ts';
-import { withThreeNodes } from './three-nodes.ts';
 
 const NAME = 'billing';
 
-export function showNames(stage: Stage): Promise<void> {
+export async function showNames(stage: Stage): Promise<void> {
   stage.chapter(
     'Names: call a server without knowing its address',
     `The caller fetches http://${NAME}/. The server moves, and the same call reaches the new one.`,
   );
-  return withThreeNodes({}, async (caller, blue, green) => {
+  const caller = await Disgover.start({ transport: tcp() });
+  const join = () => Disgover.start({ transport: tcp(), seeds: [caller.contact] });
+  const [blue, green] = [await join(), await join()];
+  try {
     const names = resolver(caller);
     for (const [who, node] of Object.entries({ blue, green })) {
       const greeting = `hello from ${who}`;
@@ -34,5 +38,7 @@ export function showNames(stage: Stage): Promise<void> {
     }
     names.close();
     stage.explain('It works with TCP and gRPC, too. See docs/names/guide.md.');
-  });
+  } finally {
+    await Promise.all([caller, blue, green].map((node) => node.close()));
+  }
 }
