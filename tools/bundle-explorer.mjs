@@ -1,5 +1,5 @@
 // Bundles page/explorer into one file that also opens from a disk: `bundle-explorer.mjs DIST`.
-// Its engine is the browser build in DIST, so it can use only what the package exports.
+// Its engine is the browser build in DIST, so its nodes are those of the package.
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,8 +4,9 @@ import type { LookupStep } from 'disgover';
 import { KEY_BITS } from '../key-space/keys.ts';
 import { LookupDrawing } from '../key-space/lookup-drawing.tsx';
 import { counted, visible } from '../text.ts';
+import { ChangeReport } from './change.tsx';
 import { inline, Key, NodeButton, openNode } from './parts.tsx';
-import { FIRST_NAME, nameOf, SETTINGS, type Session } from './session.ts';
+import { FIRST_NAME, nameOf, SETTINGS, type Session, WAIT_SECONDS } from './session.ts';
 import type { Lookup } from './worker/network.ts';
 
 interface Props {
@@ -14,12 +15,12 @@ interface Props {
 }
 
 export function LookupPart({ session }: Pick<Props, 'session'>) {
-  const { lookup, notice, joined } = session;
+  const { lookup, status, joined } = session;
   const onSubmit = (event: SubmitEvent) => {
     event.preventDefault();
     const name = new FormData(event.target as HTMLFormElement).get('name') as string;
     if (event.submitter?.id === 'register') void session.register(name);
-    else void session.find(name).then(() => session.notice ?? showSteps());
+    else void session.find(name).then(() => session.status ?? showSteps());
   };
   return (
     <section id="lookup" tabIndex={-1} aria-label="A lookup">
@@ -46,8 +47,11 @@ export function LookupPart({ session }: Pick<Props, 'session'>) {
         <button type="submit" id="register" disabled={!lookup}>
           Register
         </button>
-        <span role="status" class={notice?.isFault ? 'fault' : 'note'}>
-          {notice ? visible(notice.text) : 'Try a name of your own. Find it twice to see the cache.'}
+        <button type="button" disabled={!lookup} onClick={() => session.wait()}>
+          Let {WAIT_SECONDS} seconds pass
+        </button>
+        <span role="status" class={status?.isFault ? 'fault' : 'note'}>
+          {status ? visible(status.text) : 'Try a name of your own. Find it twice to see the cache.'}
         </span>
       </form>
       {lookup === undefined ? (
@@ -70,7 +74,13 @@ function showSteps(): void {
   if (panel !== null && panel.getBoundingClientRect().top > 0.75 * innerHeight) panel.scrollIntoView();
 }
 
+/** The pressed button is gone, so the keyboard continues at the report. */
+function showChange(): void {
+  document.querySelector<HTMLElement>('#lookup .change > p > button')?.focus();
+}
+
 function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props) {
+  const notices = session.change?.notices ?? [];
   return (
     <div>
       <LookupDrawing
@@ -81,6 +91,12 @@ function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props
         asker={asker}
         steps={steps}
         shown={session.shown}
+        otherArrows={notices.map(({ holder, reader }) => ({
+          from: holder,
+          to: reader,
+          class: 'notice',
+          label: 'notice',
+        }))}
         classOf={(node) =>
           `${holders.includes(node) ? 'holder' : ''} ${session.dead.has(node) ? 'dead' : ''}`
         }
@@ -91,6 +107,7 @@ function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props
         <li class="asked">was asked</li>
         <li class="holder">should hold the contact</li>
         <li class="named">named the next one to ask</li>
+        {notices.length > 0 && <li class="notice">a holder’s notice to a reader</li>}
         {session.dead.size > 0 && <li>✕ is dead</li>}
         <li>Click a node to look inside.</li>
       </ul>
@@ -118,6 +135,7 @@ function Steps({ session, lookup }: Props) {
           step {shown} of {steps.length}
         </small>
       </div>
+      {!session.isOutdated && <ChangeReport session={session} name={name} />}
       <p class="step">
         <span>
           <NodeButton id={asker} session={session} /> looks for{' '}
@@ -141,26 +159,50 @@ function Steps({ session, lookup }: Props) {
           </li>
         ))}
       </ol>
-      <p class="outcome" role="status">
+      <div class="outcome" role="status">
+        {session.isOutdated && <ChangeReport session={session} name={name} />}
         {isOver && !session.isOutdated && (
           <>
             <Outcome session={session} lookup={lookup} /> <Host session={session} lookup={lookup} />
           </>
         )}
-      </p>
+      </div>
     </div>
   );
 }
 
-function Host({ session, lookup: { host } }: Props) {
+function Host({ session, lookup: { name, host, holders } }: Props) {
   if (host === undefined) return null;
   const button = <NodeButton id={host} session={session} />;
-  if (!session.dead.has(host)) return <span class="host">Its host is {button}.</span>;
+  if (session.dead.has(host))
+    return (
+      <span class="host">
+        <b class="fault">Its host {button} is dead.</b> The holder had no connection to it that could break,
+        and trusts a host for 30 seconds after it last heard from it. Let them pass.
+      </span>
+    );
+  // A node's own name has no holders, and nobody registers it.
+  const isRegistered = holders.length > 0;
   return (
-    <span class="host">
-      <b class="fault">Its host {button} is dead.</b> Holders trust a host for 30 seconds after they last
-      heard from it. Then they ask it, and give it up. This clock runs only during lookups.
-    </span>
+    <>
+      <span class="host">
+        Its host is {button}. {isRegistered && 'See how the cache learns of a change:'}
+      </span>
+      {isRegistered && (
+        <span class="controls">
+          <button type="button" onClick={() => session.changeAddress(name, host).then(showChange)}>
+            Change its address
+          </button>
+          <button
+            type="button"
+            disabled={session.dead.size === session.ids.length - 1}
+            onClick={() => session.kill(host).then(showChange)}
+          >
+            Kill its host
+          </button>
+        </span>
+      )}
+    </>
   );
 }
 
@@ -200,7 +242,7 @@ function Outcome({ session, lookup: { id, asker, steps, found, isCached, holders
       <>
         <b>Not found.</b> The closest nodes that {nameOf(asker)} reaches do not have the name.{' '}
         {holders.length > 0
-          ? 'Its holders are dead or out of reach. Given a few seconds between crashes, they would have passed the contact on, but this clock runs only during lookups.'
+          ? 'Its host is dead, or its holders are. If you let time pass between crashes, holders pass the contact on.'
           : 'Register it, and then find it.'}
       </>
     );
@@ -212,7 +254,7 @@ function Outcome({ session, lookup: { id, asker, steps, found, isCached, holders
           : `Found in ${counted(steps.at(-1)?.hop ?? 0, 'hop')}.`}
       </b>{' '}
       {isCached
-        ? `${nameOf(asker)} remembers a result for 30 seconds, so it can be out of date. This clock runs only during lookups.`
+        ? `${nameOf(asker)} keeps a result until a holder sends a notice or its connection breaks, and for 30 seconds at most.`
         : `That took ${steps.length} of the ${session.ids.length} nodes.`}{' '}
       <span class="id">{inline(found.data)}</span>{' '}
       {isCached && (

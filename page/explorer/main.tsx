@@ -31,10 +31,10 @@ function Explorer({ session }: { readonly session: Session }) {
         {session.selected && <OtherParts session={session} selected={session.selected} />}
       </main>
       <footer class="note">
-        The nodes are disgover’s own engine, on its memory transport and a simulated clock. On a server they
-        fill their buckets by themselves; here the page introduces them to random nodes. Nothing leaves this
-        tab. Outside this page, <i>k</i> is 20 and <i>alpha</i> is 3 by default, so a network of this size
-        needs about one hop.
+        The nodes are disgover’s own engine, on its memory transport and a simulated clock, which runs only
+        while you act. On a server they fill their buckets by themselves; here the page introduces them to
+        random nodes. Nothing leaves this tab. Outside this page, <i>k</i> is 20 and <i>alpha</i> is 3 by
+        default, so a network of this size needs about one hop.
       </footer>
     </>
   );

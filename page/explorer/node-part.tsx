@@ -46,7 +46,7 @@ export function NodePart({ session, id, contacts }: Props) {
         <button
           type="button"
           disabled={dead.has(id) || dead.size === others.length}
-          onClick={() => watch(session.kill(id))}
+          onClick={() => watch(session.killAndLookUp(id))}
         >
           Kill it, and look up again
         </button>

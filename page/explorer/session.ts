@@ -3,10 +3,13 @@
 import type { Contact } from 'disgover';
 import { Engine } from './engine.ts';
 import type { Lookup, Settings } from './worker/network.ts';
+import type { Notice } from './worker/notices.ts';
 
 /** With small buckets, a lookup among few nodes takes as many hops as one in a very large network. */
 export const SETTINGS: Settings = { nodes: 100, k: 3, alpha: 2 };
 export const FIRST_NAME = 'billing';
+/** As long as a cache keeps a result. */
+export const WAIT_SECONDS = 30;
 const STEP_MS = 900;
 /** Replaces the engine's message for these codes. */
 const EXPLANATIONS = new Map<string | undefined, string>([
@@ -17,6 +20,12 @@ const EXPLANATIONS = new Map<string | undefined, string>([
 /** The id of a node is the base64 of its name. */
 export const nameOf = (id: string): string => atob(id);
 
+export interface Change {
+  readonly cause: string;
+  /** Those about the name that is drawn. */
+  readonly notices: readonly Notice[];
+}
+
 export class Session {
   joined = 0;
   ids: readonly string[] = [];
@@ -24,16 +33,19 @@ export class Session {
   lookup: Lookup | undefined;
   /** How many steps of the lookup are shown. */
   shown = 0;
-  /** A registration or a failure has come after the lookup. */
+  /** A change, a wait or a failure has come after the lookup. */
   isOutdated = false;
   selected: { readonly id: string; readonly contacts: readonly Contact[] } | undefined;
-  notice: { readonly text: string; readonly isFault?: boolean } | undefined;
+  /** The last change to the network. It came before the lookup, unless `isOutdated`. */
+  change: Change | undefined;
+  status: { readonly text: string; readonly isFault?: boolean } | undefined;
   readonly #engine: Engine;
   readonly #onChange: () => void;
   /** Is ahead of `selected` while the contacts are on their way. */
   #selectedId: string | undefined;
   /** The name that was last registered or looked for. */
   #name = FIRST_NAME;
+  #waitedSeconds = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(onChange: () => void) {
@@ -64,12 +76,21 @@ export class Session {
 
   register(name: string): Promise<void> {
     return this.#act(async () => {
-      const host = nameOf(await this.#engine.call('register', name, this.#asker));
+      const { host, url, notices } = await this.#engine.call('register', name, this.#asker);
       this.#name = name;
       this.isOutdated = true;
-      this.notice = {
-        text: `${host} has registered the name at the closest nodes that it reaches. Now find it.`,
+      this.change = undefined;
+      if (name === this.lookup?.name) this.#record(`${nameOf(host)} registers ${url}.`, notices);
+      this.status = {
+        text: `${nameOf(host)} has registered the name at the closest nodes that it reaches. Now find it.`,
       };
+    });
+  }
+
+  changeAddress(name: string, host: string): Promise<void> {
+    return this.#act(async () => {
+      const { url, notices } = await this.#engine.call('registerAt', name, host);
+      this.#record(`The host ${nameOf(host)} changes the address to ${url}.`, notices);
     });
   }
 
@@ -77,14 +98,36 @@ export class Session {
     return this.#act(() => this.#select(id));
   }
 
-  async kill(id: string): Promise<void> {
+  kill(id: string): Promise<void> {
     this.dead.add(id);
-    await this.#engine.call('kill', id);
+    return this.#act(async () => {
+      const cause = `${nameOf(id)} is killed, and its peers see their connections break.`;
+      this.#record(cause, await this.#engine.call('kill', id));
+    });
+  }
+
+  async killAndLookUp(id: string): Promise<void> {
+    await this.kill(id);
+    const { change, lookup } = this;
     await this.lookUpAgain();
-    this.notice ??= {
+    if (change?.notices.length && this.lookup?.id === lookup?.id) this.change = change;
+    this.status ??= {
       text: `${nameOf(id)} is dead. Its peers see their connections break, stop asking it, and refill their buckets. This lookup skips the cache.`,
     };
     this.#onChange();
+  }
+
+  wait(): Promise<void> {
+    return this.#act(async () => {
+      const notices = await this.#engine.call('wait', 1_000 * WAIT_SECONDS);
+      this.#record(`${WAIT_SECONDS} seconds pass.`, notices);
+      if (this.change?.notices.length === 0) this.change = undefined;
+      await this.#select(this.#selectedId ?? this.#asker);
+      this.#waitedSeconds += WAIT_SECONDS;
+      this.status = {
+        text: `${this.#waitedSeconds} seconds have passed. No result is cached for over ${WAIT_SECONDS}, so the next find asks again.`,
+      };
+    });
   }
 
   /** `goesOn`: the following steps appear by themselves. */
@@ -105,7 +148,14 @@ export class Session {
     this.lookup = lookup;
     this.#name = lookup.name;
     this.isOutdated = false;
+    this.change = undefined;
     this.show(matchMedia('(prefers-reduced-motion: reduce)').matches ? lookup.steps.length : 1, true);
+  }
+
+  #record(cause: string, notices: readonly Notice[]): void {
+    this.isOutdated = true;
+    this.change = { cause, notices: notices.filter(({ id }) => id === this.lookup?.id) };
+    this.show(Infinity);
   }
 
   async #select(id: string): Promise<void> {
@@ -114,11 +164,11 @@ export class Session {
   }
 
   async #act(action: () => Promise<void>): Promise<void> {
-    this.notice = undefined;
+    this.status = undefined;
     await action().catch(({ message }: Error) => {
       this.isOutdated = true;
       const text = EXPLANATIONS.get(message.split(':')[0]) ?? message;
-      this.notice = { text, isFault: true };
+      this.status = { text, isFault: true };
     });
     this.#onChange();
   }

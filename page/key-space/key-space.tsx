@@ -8,6 +8,8 @@ export interface Arrow {
   readonly from: string;
   readonly to: string;
   readonly class: string;
+  /** Written on the middle of the arrow. */
+  readonly label?: string;
 }
 
 export interface KeySpaceProps {
@@ -24,6 +26,8 @@ export interface KeySpaceProps {
   readonly onSelect?: ((id: string) => void) | undefined;
 }
 
+/** How far the control point of an arrow is from the straight line. The arrow itself gets half as far. */
+const BEND = 1 / 6;
 const MAX_LABEL = 9;
 const shortened = (text: string) =>
   [...text].length > MAX_LABEL ? `${[...text].slice(0, MAX_LABEL - 1).join('')}…` : text;
@@ -61,9 +65,27 @@ export function KeySpace(props: KeySpaceProps) {
             ))}
           </g>
         ))}
-        {arrows.map(({ from, to, class: name }) => (
-          <path key={to} class={`arrow ${name}`} data-from={from} data-to={to} d={curve(at(from), at(to))} />
+        {arrows.map(({ from, to, label, class: name }) => (
+          <path
+            key={`${from} ${to} ${label}`}
+            class={`arrow ${name}`}
+            data-from={from}
+            data-to={to}
+            d={curve(at(from), at(to))}
+          />
         ))}
+        {arrows.map(
+          ({ from, to, label }) =>
+            label && (
+              <text
+                key={`${from} ${to}`}
+                class="name label"
+                transform={moveTo(besideMiddle(at(from), at(to), BEND / 2))}
+              >
+                {label}
+              </text>
+            ),
+        )}
         {named.map((id) => (
           <text
             key={id}
@@ -89,9 +111,15 @@ export function KeySpace(props: KeySpaceProps) {
 
 const moveTo = ({ x, y }: Point) => `translate(${x} ${y})`;
 
+/** A point beside the middle of a line, at `share` of its length. */
+const besideMiddle = (from: Point, to: Point, share: number): Point => ({
+  x: (from.x + to.x) / 2 - (to.y - from.y) * share,
+  y: (from.y + to.y) / 2 + (to.x - from.x) * share,
+});
+
 /** A bent arrow that ends just before its node. Straight ones would hide each other on the grid. */
 function curve(from: Point, to: Point): string {
-  const bend = { x: (from.x + to.x) / 2 - (to.y - from.y) / 6, y: (from.y + to.y) / 2 + (to.x - from.x) / 6 };
+  const bend = besideMiddle(from, to, BEND);
   const angle = Math.atan2(bend.y - to.y, bend.x - to.x);
   const back = (length: number, turn = 0) =>
     `${to.x + length * Math.cos(angle + turn)} ${to.y + length * Math.sin(angle + turn)}`;

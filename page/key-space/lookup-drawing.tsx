@@ -1,6 +1,6 @@
 // Draws the steps of `node.trace` in the key space. The explorer and the agent's page both use it.
 
-import { KeySpace, type KeySpaceProps } from './key-space.tsx';
+import { type Arrow, KeySpace, type KeySpaceProps } from './key-space.tsx';
 
 /** The fields of `LookupStep` that are drawn. */
 export interface Step {
@@ -16,22 +16,36 @@ interface LookupDrawingProps
   readonly steps: readonly Step[];
   /** How many of the steps have happened. Default: all. */
   readonly shown?: number;
+  /** Drawn over the steps. The nodes at their ends are named. */
+  readonly otherArrows?: readonly Arrow[];
   readonly classOf?: KeySpaceProps['classOf'];
 }
 
-export function LookupDrawing({ asker, steps, shown = steps.length, classOf, ...props }: LookupDrawingProps) {
+export function LookupDrawing({
+  asker,
+  steps,
+  shown = steps.length,
+  classOf,
+  otherArrows = [],
+  ...props
+}: LookupDrawingProps) {
   const past = steps.slice(0, shown);
   const way = wayTo(past.at(-1), past);
   const classOfStep = (step: Step) => `${step.type}${way.includes(step) ? ' on-way' : ''}`;
   const classes = new Map(past.map((step) => [step.id, classOfStep(step)])).set(asker, 'asker');
-  const named = [asker, ...way.map(({ id }) => id)];
+  const named = new Set([
+    asker,
+    ...way.map(({ id }) => id),
+    ...otherArrows.flatMap(({ from, to }) => [from, to]),
+  ]);
+  const arrows = past.map((step) => ({ from: step.toldBy ?? asker, to: step.id, class: classOfStep(step) }));
   return (
     <KeySpace
       {...props}
       description={`${props.nameOf(asker)} has asked ${past.map(({ id }) => props.nameOf(id)).join(', ') || 'no node'}.`}
       classOf={(id) => `${classes.get(id) ?? ''} ${classOf?.(id) ?? ''}`}
-      named={named}
-      arrows={past.map((step) => ({ from: step.toldBy ?? asker, to: step.id, class: classOfStep(step) }))}
+      named={[...named]}
+      arrows={[...arrows, ...otherArrows]}
     />
   );
 }

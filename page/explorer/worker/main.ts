@@ -14,9 +14,11 @@ const calls = {
   },
   example: (name: string) => network.example(name),
   register: (name: string, notAt: string) => network.register(name, notAt),
+  registerAt: (name: string, host: string) => network.registerAt(name, host),
   find: (name: string, asker: string) => network.find(name, asker),
   lookUp: (name: string, asker: string) => network.lookUp(name, asker),
   kill: (id: string) => network.kill(id),
+  wait: (ms: number) => network.wait(ms),
   contactsOf: (id: string) => network.contactsOf(id),
   measure: () => network.measure(),
   /** Its progress only shows that the thread is not stuck. */

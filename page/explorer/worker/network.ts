@@ -2,6 +2,7 @@
 
 import { type Contact, type Disgover, idOf, type LookupStep } from 'disgover';
 import { bandsAround } from '../../key-space/keys.ts';
+import { type Notice, noticesIn } from './notices.ts';
 import { PORT, Simulation } from './simulation.ts';
 
 export interface Settings {
@@ -14,7 +15,7 @@ export interface Lookup {
   readonly name: string;
   readonly id: string;
   readonly asker: string;
-  /** The k nodes that were closest to the name when it was registered. */
+  /** The k running nodes that are closest to the name, if it was registered. */
   readonly holders: readonly string[];
   readonly steps: readonly LookupStep[];
   readonly found?: Contact | undefined;
@@ -22,6 +23,12 @@ export interface Lookup {
   readonly host?: string | undefined;
   /** `find` has sent no request. */
   readonly isCached?: boolean;
+}
+
+export interface Registered {
+  readonly host: string;
+  readonly url: string;
+  readonly notices: readonly Notice[];
 }
 
 export interface Distribution extends Settings {
@@ -33,6 +40,9 @@ export interface Distribution extends Settings {
 }
 
 const ZONES = ['eu', 'us', 'ap'];
+const FIRST_PORT = 8080;
+/** Enough for the notices of a change to arrive. */
+const MOMENT_MS = 100;
 const LOOKUPS = 100;
 const LOOKUPS_OF_A_NAME = 4;
 
@@ -41,9 +51,8 @@ export class Network {
   readonly nodes = new Map<string, Disgover>();
   readonly #simulation = new Simulation();
   readonly #settings: Settings;
-  readonly #holders = new Map<string, readonly string[]>();
-  /** The nodes that have found each name. */
-  readonly #finders = new Map<string, Set<string>>();
+  /** The port in the last registration of each name. */
+  readonly #ports = new Map<string, number>();
   readonly #requests = new Map<string, number>();
   #living: readonly string[] = [];
 
@@ -75,23 +84,33 @@ export class Network {
     return this.#living;
   }
 
-  /** Registers the name at one of the nodes that are far from it, and resolves to that node. */
-  async register(name: string, notAt?: string): Promise<string> {
+  /** Registers the name at one of the nodes that are far from it. */
+  async register(name: string, notAt?: string): Promise<Registered> {
     if (this.nodes.has(idOf(name))) throw new Error('That is the name of a node. Choose another.');
-    const ids = this.#farthestFirst(name);
-    const host = ids.find((id) => id !== notAt) ?? (notAt as string);
-    await this.#simulation.run(
-      this.#node(host).register({ name, data: { url: `http://${atob(host)}:8080` } }),
+    const host = this.#farthestFirst(name).find((id) => id !== notAt) ?? (notAt as string);
+    return this.registerAt(name, host);
+  }
+
+  /** Each registration of a name has another port, so that a second one is a change. */
+  async registerAt(name: string, host: string): Promise<Registered> {
+    const port = (this.#ports.get(name) ?? FIRST_PORT - 1) + 1;
+    const url = `http://${atob(host)}:${port}`;
+    const notices = await this.#noticesAfter(() =>
+      this.#simulation.run(this.#node(host).register({ name, data: { url } })),
     );
-    this.#holders.set(name, ids.slice(-this.#settings.k));
-    return host;
+    this.#ports.set(name, port);
+    return { host, url, notices };
   }
 
   /** A lookup that is worth watching: the first of three hops, or else the last one tried. */
   async example(name: string): Promise<Lookup> {
-    const host = await this.register(name);
+    const [host, ...askers] = this.#farthestFirst(name) as [string, ...string[]];
     let lookup: Lookup | undefined;
-    for (const asker of this.#farthestFirst(name).filter((id) => id !== host)) {
+    for (const asker of askers) {
+      // This sends the earlier askers their notices, so that the holders forget them.
+      await this.#simulation.run(this.#node(host).unregister({ name }));
+      this.#ports.delete(name);
+      await this.registerAt(name, host);
       lookup = await this.lookUp(name, asker);
       if (lookup.found && (lookup.steps.at(-1)?.hop ?? 0) >= 3) break;
     }
@@ -100,34 +119,21 @@ export class Network {
 
   /** Asks the network, whatever the node has in its cache. */
   async lookUp(name: string, asker: string): Promise<Lookup> {
-    if (idOf(name) === asker) throw new Error(`${name} is the node that asks. Look for another one.`);
-    const { steps, found } = await this.#simulation.run(this.#node(asker).trace({ name }));
-    // A trace asks only other nodes, but the asker may be the last holder. Nor does it update the cache.
-    const needsFind = !found || this.#finders.get(name)?.has(asker);
-    const own = needsFind
-      ? await this.#simulation.run(this.#node(asker).find({ name }, { fresh: true })).catch(() => undefined)
-      : undefined;
-    return { ...this.#question(name, asker), steps, ...this.#withHost(found ?? own) };
+    return (await this.#traceAndFind(name, asker)).traced;
   }
 
-  /** `find` reports no steps. So unless it is answered without a request, the same lookup is also traced. */
   async find(name: string, asker: string): Promise<Lookup> {
-    const finders = this.#finders.get(name) ?? new Set();
-    const first = finders.has(asker) ? undefined : await this.lookUp(name, asker);
-    if (first !== undefined && first.found === undefined) return first;
-    this.#finders.set(name, finders.add(asker));
-    const before = this.#requestsOf(asker);
-    // The clock has stood still, so the node may remember that the name was not found.
-    const fresh = first !== undefined;
-    const found = await this.#simulation.run(this.#node(asker).find({ name }, { fresh }));
-    if (first !== undefined) return first;
-    if (found === undefined || this.#requestsOf(asker) > before) return this.lookUp(name, asker);
-    return { ...this.#question(name, asker), steps: [], ...this.#withHost(found), isCached: true };
+    const { traced, cached } = await this.#traceAndFind(name, asker);
+    return cached ? { ...traced, steps: [], ...this.#withHost(cached), isCached: true } : traced;
   }
 
-  kill(id: string): void {
-    this.#simulation.kill(id);
+  kill(id: string): Promise<readonly Notice[]> {
     this.#living = this.#living.filter((other) => other !== id);
+    return this.#noticesAfter(async () => this.#simulation.kill(id));
+  }
+
+  wait(ms: number): Promise<readonly Notice[]> {
+    return this.#noticesAfter(() => this.#simulation.sleep(ms));
   }
 
   contactsOf(id: string): readonly Contact[] {
@@ -139,11 +145,11 @@ export class Network {
     let [responses, missed] = [0, 0];
     for (let index = 0; index < LOOKUPS; index++) {
       const name = `name-${Math.floor(index / LOOKUPS_OF_A_NAME)}`;
-      if (!this.#holders.has(name)) await this.register(name);
+      if (!this.#ports.has(name)) await this.register(name);
       const asker = this.#simulation.choose(this.#living);
       // As in `disgover hops`, a holder needs no request.
-      const isHolder = this.#holders.get(name)?.includes(asker);
-      const steps = isHolder ? [] : (await this.lookUp(name, asker)).steps;
+      const isHolder = this.#holdersOf(name).includes(asker);
+      const steps = isHolder ? [] : (await this.#simulation.run(this.#node(asker).trace({ name }))).steps;
       const hops = steps.at(-1)?.hop ?? 0;
       if (!isHolder && steps.at(-1)?.found === undefined) missed++;
       else counts[hops] = (counts[hops] ?? 0) + 1;
@@ -175,8 +181,45 @@ export class Network {
     }
   }
 
+  /**
+   * `find` reports no steps, and `trace` neither fills the cache nor earns a notice. They start together, so that they
+   * take the same way. `cached` is a result that `find` has returned before any request was answered.
+   */
+  async #traceAndFind(name: string, asker: string) {
+    if (idOf(name) === asker) throw new Error(`${name} is the node that asks. Look for another one.`);
+    const node = this.#node(asker);
+    const before = this.#requestsOf(asker);
+    let cached: Contact | undefined;
+    const finding = node.find({ name }).then((contact) => {
+      if (this.#requestsOf(asker) === before) cached = contact;
+      return contact;
+    });
+    const [own, { steps, found }] = await this.#simulation.run(
+      Promise.all([finding.catch(() => undefined), node.trace({ name })]),
+    );
+    // A trace asks only other nodes, but the asker may be the last holder.
+    return { traced: { ...this.#question(name, asker), steps, ...this.#withHost(found ?? own) }, cached };
+  }
+
+  /** Resolves to the notices that the nodes send during the action, and in the moment after it. */
+  async #noticesAfter(action: () => Promise<unknown>): Promise<readonly Notice[]> {
+    const notices: Notice[] = [];
+    this.#simulation.onFrame = (frame, from, to) => notices.push(...noticesIn(frame, from, to));
+    try {
+      await action();
+      await this.#simulation.sleep(MOMENT_MS);
+    } finally {
+      this.#simulation.onFrame = undefined;
+    }
+    return notices;
+  }
+
   #question(name: string, asker: string) {
-    return { name, id: idOf(name), asker, holders: this.#holders.get(name) ?? [] };
+    return { name, id: idOf(name), asker, holders: this.#holdersOf(name) };
+  }
+
+  #holdersOf(name: string): readonly string[] {
+    return this.#ports.has(name) ? this.#farthestFirst(name).slice(-this.#settings.k) : [];
   }
 
   #withHost(found: Contact | undefined) {

@@ -9,6 +9,7 @@ const MAX_RUN_MS = 120_000;
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 interface Host {
+  readonly id: string;
   readonly address: string;
   /** `end` tells the peer that the connection has broken. */
   readonly wires: (Pick<Wire, 'end'> & { readonly peer: Host | undefined })[];
@@ -17,6 +18,8 @@ interface Host {
 }
 
 export class Simulation {
+  /** Sees each frame, with the ids of its sender and its receiver. The bytes are valid only during the call. */
+  onFrame: ((frame: Uint8Array, from: string, to: string) => void) | undefined;
   readonly #hub = new Hub();
   readonly #hosts = new Map<string, Host>();
   readonly #channel = new MessageChannel();
@@ -29,12 +32,13 @@ export class Simulation {
   start(name: string, options: Partial<DisgoverOptions>, isClientOnly = false): Promise<Disgover> {
     const number = this.#hosts.size + 1;
     const host: Host = {
+      id: idOf(name),
       address: `127.${number >> 8}.${number & 255}.1`,
       wires: [],
       outOfReach: new Set(),
       isDead: false,
     };
-    this.#hosts.set(idOf(name), host);
+    this.#hosts.set(host.id, host);
     const transport = memory({
       network: this.#networkOf(host),
       ...(isClientOnly ? { listen: false } : { host: host.address, port: PORT }),
@@ -101,7 +105,7 @@ export class Simulation {
       connect: (from, to, attach, onRefused) => {
         const other = this.#hostAt(to.host);
         const tracked: Attach = (wire) => {
-          const end = attach(wire);
+          const end = this.#tapped(attach, host, other as Host)(wire);
           host.wires.push({ peer: other, end: () => wire.end() });
           other?.wires.push({ peer: host, end: () => end.onEnd() });
           return end;
@@ -110,6 +114,24 @@ export class Simulation {
           ? () => {}
           : hub.connect(from, to, tracked, onRefused);
       },
+    };
+  }
+
+  /** Shows `onFrame` both directions of a connection that `host` has dialled. */
+  #tapped(attach: Attach, host: Host, other: Host): Attach {
+    return (wire) => {
+      const send = wire.send.bind(wire);
+      wire.send = (frame) => {
+        this.onFrame?.(frame, host.id, other.id);
+        send(frame);
+      };
+      const end = attach(wire);
+      const receive = end.onFrame.bind(end);
+      end.onFrame = (frame) => {
+        this.onFrame?.(frame, other.id, host.id);
+        receive(frame);
+      };
+      return end;
     };
   }
 
