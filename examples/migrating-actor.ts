@@ -23,9 +23,12 @@ const all = [berlin, paris, await start(berlin), await start(paris), await start
 
 const cart = await berlin.register({ id: idOf('cart-42'), data: { city: 'berlin' } });
 
-/** Looks up the actor from every node, bypassing the caches. */
+/**
+ * Finds the actor from every node. In so small a group each node is a holder, and sees a change as it is stored. In
+ * a large one, a notice reaches the caches a moment later; `{ fresh: true }` asks the holders instead.
+ */
 async function seenBy(nodes: readonly Disgover[]): Promise<string> {
-  const contacts = await Promise.all(nodes.map((node) => node.find<Placement>(cart.id, { fresh: true })));
+  const contacts = await Promise.all(nodes.map((node) => node.find<Placement>(cart.id)));
   return contacts.map((contact) => contact?.data?.city ?? 'nowhere').join(' ');
 }
 

@@ -1,7 +1,6 @@
 // Resolves names to endpoints without a name server. Any node can publish a name, and any node can resolve
 // it.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Disgover, type DisgoverError, idOf } from 'disgover';
 import { advance } from 'disgover/arbiters/vector-clock';
 import { type Resolver, resolver } from 'disgover/resolve';
@@ -26,12 +25,8 @@ for (const name of ['www.example', 'mail.example', 'ftp.example'])
 
 // `advance` increments the clock, so the new version replaces the old one.
 await web.register({ ...advance(www), data: { url: 'http://10.0.0.9' } });
-// The resolver watches the names that it has used, and learns of a change a moment after `register` resolves.
-let renewed = await resolve(names, 'www.example');
-for (let attempt = 0; attempt < 300 && renewed === '10.0.0.7:80'; attempt++) {
-  await sleep(100);
-  renewed = await resolve(names, 'www.example');
-}
+// The change ends the cached result: here at once, and in a large group when a holder's notice arrives.
+const renewed = await resolve(names, 'www.example');
 console.log('www.example', '→', renewed, '(renewed)');
 
 // An unknown name and an unreachable network give different results.

@@ -29,7 +29,7 @@ const [bank, client] = [await start('bank', first.contact), await start('client'
 
 const id = idOf('payments');
 const show = async (what: string): Promise<void> => {
-  const found = await client.find<{ url: string }>(id, { fresh: true });
+  const found = await client.find<{ url: string }>(id);
   console.log(`${what}:`.padEnd(18), found?.data?.url ?? 'not found');
 };
 

@@ -27,7 +27,7 @@ test('adds up the highest count of each host', async (t) => {
   await assert.rejects(a.register({ name: 'visits', data: { counts: { a: 1 } } }), {
     code: 'ERR_SUPERSEDED',
   });
-  assert.equal(totalOf(await b.find({ name: 'visits' }, { fresh: true })), 7);
+  assert.equal(totalOf(await b.find({ name: 'visits' })), 7);
 });
 
 test('refuses a negative count', () => {
