@@ -8,6 +8,8 @@ try {
   const page = await browser.newPage({ viewport: { width: 1_200, height: 740 }, reducedMotion: 'reduce' });
   await page.goto(new URL('../dist/page/explorer.html', import.meta.url).href);
   await page.getByText('Found in').waitFor();
+  await page.getByRole('button', { name: 'Kill its host' }).click();
+  await page.getByText('Notice from').first().waitFor();
   await page.screenshot({ path: fileURLToPath(new URL('../docs/explorer.png', import.meta.url)) });
 } finally {
   await browser.close();

@@ -23,7 +23,7 @@ export function ChangeReport({ session, name }: { readonly session: Session; rea
       <p>
         {notices.length > 0
           ? 'A holder remembers whom it has answered, and tells each reader once, with a PING. The reader stops using its cached result, so its next find asks again.'
-          : 'No notice was sent. A holder tells only the readers that it has answered in the last 35 seconds, and tells each of them once.'}{' '}
+          : 'No notice was sent. A holder tells only the readers that it has answered in the last 35 seconds, and each of them once. A reader that is a holder itself, or has lost its connection to the holder, needs none.'}{' '}
         {session.isOutdated && (
           <button type="button" class="link" onClick={() => session.find(name)}>
             Find it again

@@ -37,6 +37,7 @@ describe('the explorer', () => {
   const press = (name: string) => page.getByRole('button', { name, exact: true }).first().press('Enter');
   const steps = () => page.getByLabel('Steps').getByRole('listitem');
   const lastTrace = () => network.evaluate<LookupTrace & { asker: string }>('lastTrace');
+  const host = () => page.locator('.outcome .host button').innerText();
   const attributes = (selector: string, name: string) =>
     page.locator(selector).evaluateAll((all, key) => all.map((one) => one.getAttribute(key)), name);
 
@@ -169,35 +170,82 @@ describe('the explorer', () => {
     expect((await lastTrace()).steps.at(-1)?.id).to.not.equal(holder);
   });
 
-  it("says so when it has found a killed host's contact", async () => {
-    await find('mail');
-    const host = (await page.locator('.outcome .host button').textContent()) as string;
-    expect((await lastTrace()).found?.data).to.eql({ url: `http://${host}:8080` });
-    await press(host);
-    await page.getByText(`Inside ${host}:`).waitFor();
-    await press('Kill it, and look up again');
-    await page.getByText(`Its host ${host} is dead.`).waitFor();
+  it('draws the notice of a changed address, from the holder that has answered to the reader', async () => {
+    await find('shop');
+    const { asker, steps: traced } = await lastTrace();
+    const [holder, name] = [traced.at(-1)?.id as string, await host()];
+    await press('Change its address');
+    await page.getByText(`Notice from ${atob(holder)} to ${atob(asker)}: “shop has changed.”`).waitFor();
+    expect(await attributes('.arrow.notice', 'data-from')).to.include(holder);
+    expect(new Set(await attributes('.arrow.notice', 'data-to'))).to.eql(new Set([asker]));
+    // The focus has moved to the button that finds it again.
+    await page.keyboard.press('Enter');
+    await page.getByText(/Found in \d hop/).waitFor();
+    expect(await page.locator('.outcome .id').textContent()).to.include(`http://${name}:8081`);
+    expect(await page.locator('.arrow.notice').count()).to.equal(0);
   });
 
-  it('finds the new host of a name after a lookup has skipped the cache', async () => {
-    const host = () => page.locator('.outcome .host button').textContent();
-    await find('moving');
-    const former = (await host()) as string;
-    await press(former);
-    await page.getByText(`Inside ${former}:`).waitFor();
-    await press('Kill it, and look up again');
-    await page.getByText(`Its host ${former} is dead.`).waitFor();
+  it('draws no second notice for a reader that has not asked again', async () => {
+    await find('twice');
+    await press('Change its address');
+    await page.getByText('Notice from').first().waitFor();
     await press('Register');
-    await page.getByText('has registered the name').waitFor();
+    await page.getByText('No notice was sent.').waitFor();
+    expect(await page.locator('.arrow.notice').count()).to.equal(0);
+  });
+
+  it('draws a notice when a host is killed, and then finds nothing until the name has a new host', async () => {
+    await find('moving');
+    const former = await host();
+    await press('Kill its host');
+    await page.getByText(`${former} is killed`).waitFor();
+    expect(await attributes('.arrow.notice', 'data-to')).to.include((await lastTrace()).asker);
     await press('Find');
-    await page.getByText('Found in the cache').waitFor();
-    await press('Skip the cache');
+    await page.getByText('have given it up').waitFor();
+    await find('moving');
     await page.getByText(/Found in \d hop/).waitFor();
     const current = await host();
     expect(current).to.not.equal(former);
     await press('Find');
     await page.getByText('Found in the cache').waitFor();
     expect(await host()).to.equal(current);
+  });
+
+  it('shows the notice above the lookup that follows the kill of a host', async () => {
+    await find('mail');
+    const name = await host();
+    expect((await lastTrace()).found?.data).to.eql({ url: `http://${name}:8080` });
+    await press(name);
+    await page.getByText(`Inside ${name}:`).waitFor();
+    await press('Kill it, and look up again');
+    await page.getByText('stop asking it').waitFor();
+    expect(await page.locator('#lookup .panel').textContent()).to.match(
+      /Notice from.+looks for mail.+Not found/,
+    );
+  });
+
+  it('asks the network again when 30 seconds have passed', async () => {
+    await find('clock');
+    await press('Find');
+    await page.getByText('Found in the cache').waitFor();
+    await press('Let 30 seconds pass');
+    await page.getByText('30 seconds have passed').waitFor();
+    await press('Find');
+    await page.getByText(/Found in \d hop/).waitFor();
+  });
+
+  it('keeps a name whose holders are all killed, if time passes between the crashes', async () => {
+    await find('lasting');
+    for (const holder of await attributes('#lookup .dot.holder', 'data-id')) {
+      await page.getByLabel('Node', { exact: true }).selectOption(holder);
+      await page.getByText(`Inside ${atob(holder as string)}:`).waitFor();
+      await press('Kill it, and look up again');
+      await page.getByText('stop asking it').waitFor();
+      await press('Let 30 seconds pass');
+      await page.getByText('seconds have passed').waitFor();
+    }
+    await press('Find');
+    await page.getByText(/Found in \d hop/).waitFor();
   });
 
   it('settles a conflict with the vector clock and with the G-Set', async () => {
@@ -346,6 +394,17 @@ describe('the explorer', () => {
       const { y = -1 } = (await outcome.boundingBox()) ?? {};
       return y >= 0 && y < 800;
     });
+  });
+
+  it('keeps a notice and its explanation in view on a phone', async () => {
+    await page.setViewportSize({ width: 360, height: 800 });
+    await find('pocket');
+    await press('Change its address');
+    for (const shown of [page.locator('#lookup .label').first(), page.getByText('Notice from').first()])
+      await until(async () => {
+        const { y = -1 } = (await shown.boundingBox()) ?? {};
+        return y >= 0 && y < 800;
+      });
   });
 
   it('shows markup in a name as text, and fits a phone', async () => {
