@@ -5,7 +5,7 @@ import { launchChromium } from '../test/support/chromium.ts';
 
 const browser = await launchChromium();
 try {
-  const page = await browser.newPage({ viewport: { width: 1_200, height: 740 }, reducedMotion: 'reduce' });
+  const page = await browser.newPage({ viewport: { width: 1_200, height: 750 }, reducedMotion: 'reduce' });
   await page.goto(new URL('../dist/page/explorer.html', import.meta.url).href);
   await page.getByText('Found in').waitFor();
   await page.getByRole('button', { name: 'Kill its host' }).click();

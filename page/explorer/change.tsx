@@ -16,13 +16,13 @@ export function ChangeReport({ session, name }: { readonly session: Session; rea
         {notices.map(({ holder, reader }, index) => (
           <li key={index}>
             Notice from <NodeButton id={holder} session={session} /> to{' '}
-            <NodeButton id={reader} session={session} />: “<bdi>{visible(name)}</bdi> has changed.”
+            <NodeButton id={reader} session={session} /> about <bdi>{visible(name)}</bdi>
           </li>
         ))}
       </ul>
       <p>
         {notices.length > 0
-          ? 'A holder remembers whom it has answered, and tells each reader once, with a PING. The reader stops using its cached result, so its next find asks again.'
+          ? 'Each holder that has answered a reader, even too late for its lookup, tells it once, with a PING. The reader stops using its cached result.'
           : 'No notice was sent. A holder tells only the readers that it has answered in the last 35 seconds, and each of them once. A reader that is a holder itself, or has lost its connection to the holder, needs none.'}{' '}
         {session.isOutdated && (
           <button type="button" class="link" onClick={() => session.find(name)}>

@@ -74,9 +74,11 @@ function showSteps(): void {
   if (panel !== null && panel.getBoundingClientRect().top > 0.75 * innerHeight) panel.scrollIntoView();
 }
 
-/** The pressed button is gone, so the keyboard continues at the report. */
+/** The pressed button is gone, so the keyboard continues at the report. The drawing stays in view above it. */
 function showChange(): void {
-  document.querySelector<HTMLElement>('#lookup .change > p > button')?.focus();
+  const report = document.querySelector('#lookup .change');
+  report?.querySelector<HTMLElement>('p > button')?.focus({ preventScroll: true });
+  report?.scrollIntoView({ block: 'end' });
 }
 
 function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props) {
@@ -91,11 +93,12 @@ function Drawing({ session, lookup: { id, name, asker, steps, holders } }: Props
         asker={asker}
         steps={steps}
         shown={session.shown}
-        otherArrows={notices.map(({ holder, reader }) => ({
+        otherArrows={notices.map(({ holder, reader }, index) => ({
           from: holder,
           to: reader,
           class: 'notice',
-          label: 'notice',
+          // Holders are neighbours, so further labels would cover this one.
+          ...(index === 0 && { label: 'notice' }),
         }))}
         classOf={(node) =>
           `${holders.includes(node) ? 'holder' : ''} ${session.dead.has(node) ? 'dead' : ''}`

@@ -65,9 +65,9 @@ export function KeySpace(props: KeySpaceProps) {
             ))}
           </g>
         ))}
-        {arrows.map(({ from, to, label, class: name }) => (
+        {arrows.map(({ from, to, class: name }) => (
           <path
-            key={`${from} ${to} ${label}`}
+            key={`${from} ${to}`}
             class={`arrow ${name}`}
             data-from={from}
             data-to={to}

@@ -175,7 +175,7 @@ describe('the explorer', () => {
     const { asker, steps: traced } = await lastTrace();
     const [holder, name] = [traced.at(-1)?.id as string, await host()];
     await press('Change its address');
-    await page.getByText(`Notice from ${atob(holder)} to ${atob(asker)}: “shop has changed.”`).waitFor();
+    await page.getByText(`Notice from ${atob(holder)} to ${atob(asker)} about shop`).waitFor();
     expect(await attributes('.arrow.notice', 'data-from')).to.include(holder);
     expect(new Set(await attributes('.arrow.notice', 'data-to'))).to.eql(new Set([asker]));
     // The focus has moved to the button that finds it again.
