@@ -93,7 +93,7 @@ describe('disgover demo', () => {
       'at main, from the network',
       'at main, from its cache',
     ]);
-    expect(afterKill.result).to.match(/^at backup, [\d.,]+ ms after the kill$/);
+    expect(afterKill.result).to.match(/^at backup, \d+ ms after the kill$/);
   });
 
   it('shows the failed steps when an agent is killed, continues, and exits with 1', async () => {
@@ -152,13 +152,16 @@ describe('disgover demo', () => {
       expectEveryStep(stdout);
     });
 
-    it('leaves no process behind when it is killed', async () => {
-      demo.signal('SIGKILL');
-      expect((await demo.ended).stderr).to.equal('');
-      await until(() => !pids.some(isAlive));
-    });
+    for (const [chapter, laterHosts] of Object.entries({ failover: 0, actors: 2 }))
+      it(`leaves no process behind when it is killed in the chapter on ${chapter}`, async () => {
+        pids.push(...(await nextPids(demo, laterHosts)));
+        demo.signal('SIGKILL');
+        expect((await demo.ended).stderr).to.equal('');
+        await until(() => !pids.some(isAlive));
+      });
 
     it('ends its processes and exits with 130 at Ctrl-C during the tour', async () => {
+      pids.push(...(await nextPids(demo, 2)));
       demo.signal('SIGINT');
       const { code, stdout, stderr } = await demo.ended;
       expect({ code, stderr }).to.deep.equal({ code: 130, stderr: '' });

@@ -6,7 +6,6 @@ import { setTimeout } from 'node:timers/promises';
 import { tcp } from '../../../../transports/tcp/index.ts';
 import { Disgover } from '../../../index.ts';
 import { transportText } from '../../output/contact-text.ts';
-import { milliseconds } from '../../output/output.ts';
 import { byPriority, NAME, priorityOf } from '../demo-database.ts';
 import type { Stage } from '../stage.ts';
 
@@ -21,7 +20,7 @@ export async function showFailover(stage: Stage): Promise<void> {
     'Failover: a crash reaches every cache at once',
     'Two processes register one name. A function of yours, the arbiter, says which of them counts:',
     'byRank((contact) => contact.data?.priority)',
-    `A third process keeps calling find({ name: '${NAME}' }), without options. Then the main host is killed.`,
+    `A third process keeps calling find({ name: '${NAME}' }), without options. Then main is killed.`,
   );
   const seed = await Disgover.start({ transport: tcp(), ...byPriority() });
   let requests = 0;
@@ -68,7 +67,7 @@ export async function showFailover(stage: Stage): Promise<void> {
         await setTimeout(1);
       }
       const ms = performance.now() - killedAt;
-      return { result: `at backup, ${milliseconds(ms)} after the kill`, ms };
+      return { result: `at backup, ${Math.round(ms)} ms after the kill`, ms };
     });
     stage.explain(
       'No timeout has run out. The nodes that hold the name saw its connections break, and sent a notice',
