@@ -44,7 +44,8 @@ async function workFor(count: number, seed: number) {
     const host = await start('host');
     let data = 0;
     await host.register({ name, data });
-    const nodes = await Promise.all(Array.from({ length: count }, (_, i) => start(`reader-${i}`)));
+    const nodes: Disgover[] = [];
+    while (nodes.length < count) nodes.push(await start(`reader-${nodes.length}`));
     await runtime.sleep(15_000);
     await Promise.all(nodes.map((node) => node.find({ name })));
     const repeat = async (call: () => Promise<unknown>) => {

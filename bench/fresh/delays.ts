@@ -11,6 +11,7 @@ const ONE_WAY_MS = 5;
 const PATIENCE_MS = 120_000;
 /** How long a name is in use before each loss of power. They cover the cycles of the cache and of the checks. */
 const USED_MS = Array.from({ length: 12 }, (_, i) => 31_000 + 3_100 * i);
+const dataOf = (port: number, rank = 0) => ({ host: '10.0.0.7', port, rank });
 const rankOf = ({ data }: Contact) => (data as { rank?: number } | undefined)?.rank ?? 0;
 
 /** Gives the port of a name. */
@@ -29,7 +30,7 @@ export async function changes({ seed }: Parameters): Promise<Figure[]> {
           await use(group, reads, name, usedMs);
           const [ms] = await Promise.all([
             msUntil(group, reads, name, port, 1),
-            port === undefined ? host.unregister({ name }) : host.register({ name, data: { port } }),
+            port === undefined ? host.unregister({ name }) : host.register({ name, data: dataOf(port) }),
           ]);
           times.getOrInsert(step, []).push(ms);
         }
@@ -53,8 +54,8 @@ export async function power({ seed }: Parameters): Promise<Figure[]> {
         const name = `${until}-${usedMs}`;
         const primary = await group.start(name, ['node-0']);
         await group.runtime.sleep(40_000);
-        await primary.register({ name, data: { rank: 2, port: 1 } });
-        if (until === 'backup') await backup.register({ name, data: { rank: 1, port: 2 } });
+        await primary.register({ name, data: dataOf(1, 2) });
+        if (until === 'backup') await backup.register({ name, data: dataOf(2, 1) });
         await use(group, reads, name, usedMs);
         group.kill(primary, { silent: true });
         const ms = await msUntil(group, reads, name, until === 'backup' ? 2 : undefined, 100);
