@@ -2,7 +2,8 @@
 //
 // Links and holders are *sound* for a reader and a name if, during the last minute:
 // - no cut, pause or loss of frames has touched a node on the way of a notice: the reader, a host, a holder, a bridge or a relay;
-// - nodes have come and gone only one by one, and no seed has started. Any of them may have been killed, also a holder.
+// - nodes have come and gone only one by one. Any may have been killed, also a holder. But no seed has started, and no first node of a
+//   transport beside the bridges.
 //
 // A slow node on that way does not end the promise, but lengthens the second. The minute is the 30 s in which a group mends
 // itself, and the 30 s for which a result from that time may be cached.

@@ -129,7 +129,7 @@ export class Timeline {
     const seedHosts = addresses.slice(0, seeds);
     const urlOf = (other: string) => `${type}://${other}:${ports[type]}`;
     this.machines.push(machine);
-    this.disturb(this.isSeed(place) ? 'upheaval' : 'start');
+    this.disturb(this.isSeed(place) || this.#addsSide(place) ? 'upheaval' : 'start');
     const began = this.now;
     machine.node = await group.start(host, [], {
       build,
@@ -221,6 +221,8 @@ export class Timeline {
     const [away, ...more] = this.up.filter(({ address }) => cut?.group?.includes(address));
     const before = this.#disturbances.at(-2)?.at ?? -Infinity;
     if (another || more.length > 0 || away?.transports.length !== 1 || away === machine) return false;
+    // A bridge has too little time for its search to wait for a slow node.
+    if (this.#history.isMixed && cut?.roundTripMs !== Infinity) return false;
     const others = this.up.filter((one) => one !== away);
     return before <= from - SETTLE_MS && others.length >= 7 && this.#isWhole(others);
   }
@@ -308,6 +310,12 @@ export class Timeline {
   /** The same proved key, or the same address, is the same host. */
   isSameHost(a: Place, b: Place): boolean {
     return (a.key === b.key && this.#hasKey(a)) || (a.address === b.address && !a.isClientOnly);
+  }
+
+  /** Whether the node is the first that the other transport cannot reach. No earlier result rests on its side. */
+  #addsSide(place: Place): boolean {
+    const isOnlyOnSide = (one: Place) => !one.isClientOnly && one.transports.join() === place.transports.join();
+    return this.#history.isMixed && place.transports.length === 1 && isOnlyOnSide(place) && !this.up.some(isOnlyOnSide);
   }
 
   #hasKey({ isClientOnly }: Place): boolean {
