@@ -4,6 +4,7 @@
 import { equalBytes } from '../../../base/id/bytes.ts';
 import type { ContactId } from '../../../base/id/contact-id.ts';
 import { limits } from '../../../base/limits.ts';
+import { mark } from '../../../base/mark.ts';
 import { LatestMap } from '../../../base/runtime/latest-map.ts';
 import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
 import type { Copy } from './copy.ts';
@@ -127,6 +128,14 @@ export class LocalRegistrations {
   isUnrivalled(id: ContactId, since: number): boolean {
     const sentAt = this.#winningAnnounceTimes.get(id);
     return sentAt !== undefined && sentAt >= since;
+  }
+
+  /** Another node says that a contact beats ours. Until we have learned that contact, our finds must ask the holders. */
+  onOutranked(id: ContactId): void {
+    mark('a host that has been unrivalled hears that it is outranked', () =>
+      this.#winningAnnounceTimes.has(id),
+    );
+    this.#winningAnnounceTimes.delete(id);
   }
 
   /** Whether this process has ended a registration of the id, as far as it remembers. */
