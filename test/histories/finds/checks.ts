@@ -17,7 +17,7 @@ import {
   type View,
 } from './model.ts';
 import type { FindScene, Reading, Registration } from './scene.ts';
-import { noticeMsOf, signOfEnd } from './soundness.ts';
+import { noticeMsOf, searchMsOf, signOfEnd } from './soundness.ts';
 import type { Machine } from './timeline.ts';
 
 export interface Asked {
@@ -56,7 +56,7 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
     isAlive: asked.alive === true,
     isCalm,
     noticeMs: Infinity,
-    signOfEnd: (entry) => signOfEnd(scene, entry),
+    signOfEnd: (entry) => signOfEnd(scene, entry, from),
     reaches: (host) => isSteady && timeline.haveReached(finder, host, from),
     // A relay's empty answer is silence, so a host that only dials denies nothing.
     isDenied: ({ host }) =>
@@ -93,8 +93,14 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
 }
 
 /** The view of a find or a watch, which notices keep fresh. */
-function withNotices(scene: FindScene, finder: Machine, name: string, view: View<Machine>): View<Machine> {
-  const noticeMs = noticeMsOf(scene, finder, name, view.from);
+function withNotices(
+  scene: FindScene,
+  finder: Machine,
+  name: string,
+  view: View<Machine>,
+  extraMs = 0,
+): View<Machine> {
+  const noticeMs = noticeMsOf(scene, finder, name, view.from) + extraMs;
   if (noticeMs === Infinity) return view;
   // `alive` may leave out a slow host.
   if (noticeMs > NOTICE_MS && view.isAlive) return { ...view, noticeMs };
@@ -237,7 +243,7 @@ export function checkWatches(scene: FindScene): void {
     if (!timeline.running.includes(machine)) continue;
     const maxAgeMs = history.isMixed ? MAX_AGE_MS : WATCH_MS;
     const view = viewOf(scene, machine, name, now, { alive: true, maxAgeMs });
-    const promptView = withNotices(scene, machine, name, view);
+    const promptView = withNotices(scene, machine, name, view, searchMsOf(scene));
     if (promptView === view && !view.isCalm && !timeline.isSteady(machine, now)) continue;
     if (last !== undefined)
       compare(scene, machine, `watch ${name}`, scene.entriesOf(name), view, last.contact, promptView);

@@ -1,12 +1,13 @@
-// When a change must reach a reader within a second. This is judged only from the faults that the history has applied.
+// When a change must reach a reader within a second. This is judged from the faults that the history has applied.
 //
-// Links and holders are *sound* for a reader and a name if, during the last minute:
-// - no cut, pause or loss of frames has touched a node on the way of a notice: the reader, a host, a holder, a bridge or a relay;
-// - nodes have come and gone only one by one. Any may have been killed, also a holder. But no seed has started, and no first node of a
-//   transport beside the bridges.
+// Links and holders are *sound* for a reader and a name if all of this holds:
+// - For a minute, no cut, pause or loss of frames has touched a node on the way of a notice: the reader, a host, a holder, a bridge or a
+//   relay. The minute is the 30 s in which a group mends itself, and the 30 s for which a result from that time may be cached.
+// - For a minute, nodes have come and gone only one by one. Any may have been killed, also a holder. But no seed has started, and no
+//   first node of a transport beside the bridges.
+// - Each holder that a new node has displaced has met that node.
 //
-// A slow node on that way does not end the promise, but lengthens the second. The minute is the 30 s in which a group mends
-// itself, and the 30 s for which a result from that time may be cached.
+// A slow node on the way does not end the promise, but lengthens the second.
 
 import { type Entry, MAX_AGE_MS, NOTICE_MS, type View } from './model.ts';
 import type { FindScene } from './scene.ts';
@@ -14,11 +15,17 @@ import { type Machine, SETTLE_MS } from './timeline.ts';
 
 /** A change may take a lookup, dials with their handshakes, an announce, a notice, and the search of a bridge. */
 const ROUND_TRIPS = 10;
+/** A search may wait this long for a node that has stopped, unless its port refuses connections. */
+const SILENT_NODE_MS = 3_000;
+/** How long the cluster may list a killed member: one whose port refuses connections, and any other. */
+const LISTED_MS = { proof: 3_000, 'hang-up': 9_000 };
+const TRANSPORTS = ['tcp', 'ws'];
 
 /** The time within which a change of the name reaches the reader. It is `Infinity` unless links and holders are sound. */
 export function noticeMsOf(scene: FindScene, reader: Machine, name: string, from: number): number {
   const { timeline } = scene;
   if (!scene.hasNotices || !timeline.isOrderly(from)) return Infinity;
+  if (TRANSPORTS.some((transport) => timeline.hasFalseHolder(name, transport))) return Infinity;
   const faults = timeline.linkFaults(from);
   const way = faults.length === 0 ? [] : wayOf(scene, reader, name, from);
   const onTheWay = faults.filter(({ group }) => way.some(({ address }) => group?.includes(address) ?? true));
@@ -26,18 +33,28 @@ export function noticeMsOf(scene: FindScene, reader: Machine, name: string, from
   return ms < MAX_AGE_MS ? ms : Infinity;
 }
 
+/** What a watch may need beyond `noticeMsOf`. A find waits too, but is judged by the time of its call. */
+export function searchMsOf({ timeline, network, now }: FindScene): number {
+  const isSilent = ({ stoppedAt, isClientOnly }: Machine) =>
+    !isClientOnly && now - 2 * SILENT_NODE_MS < stoppedAt && stoppedAt <= now;
+  return network.closedPorts !== 'refused' && timeline.machines.some(isSilent) ? SILENT_NODE_MS : 0;
+}
+
 /**
  * A withdrawal is proof, and so is the refused port of a killed host. Where closed ports do not refuse, the holders only see the
  * host hang up. They see nothing of a client-only host, and a host that closes without withdrawals wants its copies served.
+ * Members read from their list, which keeps a killed member until they have declared it dead.
  */
 export function signOfEnd(
   scene: FindScene,
   { host, endingAt }: Entry<Machine>,
+  from: number,
 ): ReturnType<View['signOfEnd']> {
   if (endingAt < host.stoppedAt) return 'proof';
   if (!host.wasKilled) return host.hasLeftCopies ? undefined : 'proof';
   if (host.isClientOnly) return undefined;
-  return scene.network.closedPorts === 'refused' ? 'proof' : 'hang-up';
+  const sign = scene.network.closedPorts === 'refused' ? 'proof' : 'hang-up';
+  return scene.isMember(host) && from < host.stoppedAt + LISTED_MS[sign] + NOTICE_MS ? undefined : sign;
 }
 
 /** The nodes that a change may pass. Any listening node may be the relay of a client-only host. */
@@ -46,7 +63,7 @@ function wayOf(scene: FindScene, reader: Machine, name: string, from: number): r
   const since = from - SETTLE_MS;
   const hosts = scene.entriesOf(name).flatMap(({ host, endedAt }) => (endedAt > since ? host : []));
   const isRelayed = hosts.some(({ isClientOnly }) => isClientOnly);
-  const holders = ['tcp', 'ws'].flatMap((transport) =>
+  const holders = TRANSPORTS.flatMap((transport) =>
     [since, scene.now].flatMap((at) => timeline.holdersOf(name, at, transport)),
   );
   const between = timeline.machines.filter(

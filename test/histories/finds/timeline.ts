@@ -35,6 +35,7 @@ export interface Machine extends Place {
   readonly process: HostProcess;
   /** Set when the node has started. */
   node: Disgover;
+  position: bigint;
   /** The processes that have been in its routing table. */
   readonly peers: Set<Machine>;
   startedAt: number;
@@ -146,6 +147,7 @@ export class Timeline {
       ...optionsOf(machine),
     });
     machine.startedAt = this.now;
+    machine.position = positionOf(Buffer.from(machine.node.id, 'base64'));
     const meet = ({ transport }: Contact) => {
       const peer = this.machines.findLast(({ address }) => address === [transport].flat()[0]?.host);
       if (peer !== undefined) machine.peers.add(peer);
@@ -293,14 +295,15 @@ export class Timeline {
 
   /** The listening nodes that were closest to the name at that time. Each transport has holders of its own. */
   holdersOf(name: string, at: number, transport?: string): Machine[] {
-    const { k, replicas = k } = this.#history;
-    const target = positionOf(name);
-    const distanceOf = ({ node }: Machine) => positionOf(Buffer.from(node.id, 'base64')) ^ target;
-    return this.machines
-      .filter(({ startedAt, stoppedAt, isClientOnly }) => startedAt <= at && at < stoppedAt && !isClientOnly)
-      .filter(({ transports }) => transport === undefined || transports.includes(transport))
-      .sort((a, b) => Number(distanceOf(a) - distanceOf(b)))
-      .slice(0, replicas);
+    return this.#byDistance(name, at, transport).slice(0, this.#replicas);
+  }
+
+  /** Whether a node takes itself for a holder of the name, because it has not met a closer one. Hosts no longer announce to it. */
+  hasFalseHolder(name: string, transport: string): boolean {
+    const nodes = this.#byDistance(name, this.now, transport);
+    const knowsHolders = ({ peers }: Machine, at: number) =>
+      nodes.slice(0, at).filter((one) => peers.has(one)).length >= this.#replicas;
+    return nodes.some((one, at) => at >= this.#replicas && !knowsHolders(one, at));
   }
 
   canDial(from: Place, to: Place): boolean {
@@ -312,10 +315,28 @@ export class Timeline {
     return (a.key === b.key && this.#hasKey(a)) || (a.address === b.address && !a.isClientOnly);
   }
 
+  get #replicas(): number {
+    return this.#history.replicas ?? this.#history.k;
+  }
+
+  #byDistance(name: string, at: number, transport: string | undefined): Machine[] {
+    const target = positionOf(name);
+    return this.machines
+      .filter(({ startedAt, stoppedAt, isClientOnly }) => startedAt <= at && at < stoppedAt && !isClientOnly)
+      .filter(({ transports }) => transport === undefined || transports.includes(transport))
+      .sort((a, b) => Number((a.position ^ target) - (b.position ^ target)));
+  }
+
   /** Whether the node is the first that the other transport cannot reach. No earlier result rests on its side. */
   #addsSide(place: Place): boolean {
-    const isOnlyOnSide = (one: Place) => !one.isClientOnly && one.transports.join() === place.transports.join();
-    return this.#history.isMixed && place.transports.length === 1 && isOnlyOnSide(place) && !this.up.some(isOnlyOnSide);
+    const isOnlyOnSide = (one: Place) =>
+      !one.isClientOnly && one.transports.join() === place.transports.join();
+    return (
+      this.#history.isMixed &&
+      place.transports.length === 1 &&
+      isOnlyOnSide(place) &&
+      !this.up.some(isOnlyOnSide)
+    );
   }
 
   #hasKey({ isClientOnly }: Place): boolean {
