@@ -18,7 +18,7 @@ import type { NodeDeps } from '../../deps.ts';
 import { type Lease, OWN_REPLICAS, type Source } from '../../find/lease.ts';
 import type { Leases } from '../../find/leases.ts';
 import { type Entry, type Grant, Grants } from './grants.ts';
-import { type Reader, RemoteReader } from './reader.ts';
+import { type Backlog, type Reader, RemoteReader } from './reader.ts';
 import { isSameState, type State, stateOf } from './state.ts';
 import { UsedHosts, type UsedHostsDeps } from './used-hosts.ts';
 
@@ -41,6 +41,7 @@ export class Readers {
   readonly #grants = new Grants((id, grant) => this.#onGrantEnded(id, grant));
   readonly #usedHosts: UsedHosts;
   readonly #remoteReaders = new WeakMap<Session, RemoteReader>();
+  readonly #backlog: Backlog = { size: 0 };
   readonly #ownReader: Reader;
   #isChecking = false;
   #isJoinPending = false;
@@ -135,7 +136,7 @@ export class Readers {
     if (source === OWN_REPLICAS) return this.#ownReader;
     const known = this.#remoteReaders.get(source);
     if (known !== undefined) return known;
-    const reader = new RemoteReader(source, this.#deps);
+    const reader = new RemoteReader(source, this.#backlog, this.#deps);
     if (source.endedBy !== undefined) reader.close();
     this.#remoteReaders.set(source, reader);
     return reader;
