@@ -33,7 +33,7 @@ const withSides =
     entrances = 1,
   ) =>
   () =>
-    new SimulatedGroup(1, { k: K }, { latencyMs: 5 }).run(async (group) => {
+    new SimulatedGroup(1, { k: K }, { latencyMs: { min: 1, max: 9 } }).run(async (group) => {
       await group.startMany(8);
       const outer = group.all.slice(3);
       const north = await startSide(group, kind, 'north', entrances);

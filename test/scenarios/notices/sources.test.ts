@@ -94,7 +94,7 @@ for (const by of ['find', 'watch'] as const)
                 listen: kind === 'listening',
                 sessionIdleMs: side === 'reader' ? SHORT_MS : LONG_MS,
               };
-              const readers = new Readers(group, [await group.start('far-reader', ['node-0'], own)], by);
+              const readers = new Readers(group, [await group.start('outsider', ['node-0'], own)], by);
               await host.register({ name, data: 0 });
               for (const [i, restMs] of [5_000, 12_000, 25_000, 70_000].entries()) {
                 await readers.getSoon(i);
@@ -184,6 +184,44 @@ describe('a lost notice', () => {
   );
 });
 
+describe('a watch that gets no lease', () => {
+  async function watchWithout({ group, others: [host] }: Scene, lacksLease: () => boolean) {
+    const strip = (message: Message) =>
+      message.type === 'nodes' && lacksLease() ? { ...message, renewMs: undefined } : message;
+    const transport = rewriting(group.transportOf('watcher', { listen: false }), strip);
+    const watcher = await group.start('watcher', ['node-0'], { transport });
+    await host.register({ name, data: 1 });
+    return new Readers(group, [watcher], 'watch');
+  }
+
+  it(
+    'from one search, as when that runs during a move, still shows the next change within a second',
+    inGroup(async (scene) => {
+      let lacksLease = true;
+      const readers = await watchWithout(scene, () => lacksLease);
+      await scene.sleep(100);
+      await readers.get(1);
+      lacksLease = false;
+      await scene.others[0].register({ name, data: 2 });
+      await readers.getSoon(2);
+    }),
+  );
+
+  it(
+    'from any search runs one every 2 s',
+    inGroup(async (scene) => {
+      const readers = await watchWithout(scene, () => true);
+      await scene.sleep(5_000);
+      const sent = await sentDuring(scene.group, () => scene.sleep(21_000));
+      const responses = sent.filter(({ message }) => message.type === 'nodes' && message.exact !== undefined);
+      expect(responses.filter(({ from }) => from === scene.holders[0])).to.have.length.within(10, 11);
+      await scene.others[0].register({ name, data: 2 });
+      await scene.sleep(2_200);
+      await readers.get(2);
+    }),
+  );
+});
+
 describe('a notice', () => {
   it(
     'counts although it overtakes the search that it ends',
@@ -219,8 +257,9 @@ describe('a notice', () => {
       let isForging = false;
       const forge = (message: Message) =>
         isForging && message.type === 'ping' ? { ...message, changed: [idOf(name)] } : message;
-      const transport = rewriting(group.transportOf('far-reader'), forge);
-      const reader = await group.start('far-reader', ['node-0'], { transport });
+      const transport = rewriting(group.transportOf('outsider'), forge);
+      const reader = await group.start('outsider', ['node-0'], { transport });
+      expect(byDistance(group, name).slice(0, K)).not.to.include('outsider');
       await host.register({ name, data: 1 });
       await sleep(1_000);
       const readers = new Readers(group, [reader]);
