@@ -31,9 +31,10 @@ const withSides =
     kind: 'bridge' | 'gateway',
     story: (group: SimulatedGroup, sides: Sides) => Promise<void>,
     entrances = 1,
+    seed = 1,
   ) =>
   () =>
-    new SimulatedGroup(1, { k: K }, { latencyMs: { min: 1, max: 9 } }).run(async (group) => {
+    new SimulatedGroup(seed, { k: K }, { latencyMs: { min: 1, max: 9 } }).run(async (group) => {
       await group.startMany(8);
       const outer = group.all.slice(3);
       const north = await startSide(group, kind, 'north', entrances);
@@ -137,5 +138,30 @@ describe("while another site's gateway is down, a find behind a gateway", () => 
       await host.register({ name, data: 2 });
       await readers.getSoon(2);
     }),
+  );
+});
+
+describe("when one of a site's two gateways is killed, the outer readers of its name", () => {
+  // With this seed and name, one reader asks the dead gateway, and after it that of the other site.
+  const [seed, name] = [3, 'db3'];
+
+  it(
+    'keep getting it through the other one',
+    withSides(
+      'gateway',
+      async (group, { outer, north }) => {
+        const found = () => Promise.all(outer.map(async (node) => (await node.find({ name }))?.data));
+        await north[0]?.register({ name, data: 1 });
+        await group.runtime.sleep(1_000);
+        await found();
+        group.kill('north-gateway-0');
+        for (let i = 0; i < 6; i++) {
+          const [data] = await Promise.all([found(), group.runtime.sleep(250)]);
+          expect(data).to.deep.equal(outer.map(() => 1));
+        }
+      },
+      2,
+      seed,
+    ),
   );
 });

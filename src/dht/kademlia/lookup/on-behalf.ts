@@ -100,11 +100,13 @@ export class OnBehalf {
     for (const pauseMs of PAUSES_MS) {
       if (pauseMs > 0) await abortable(this.#driver.alarms.sleep(pauseMs), signal);
       const steps: QueryStep[] = [];
-      for (const peer of this.#bridgesToAsk()) {
+      const peers = [...this.#bridgesToAsk()];
+      for (const peer of peers) {
         signal.throwIfAborted();
         const step = await this.#askBridge(peer, signal);
         if (visit(step)) return true;
         steps.push(step);
+        if (step.type === 'failed') peers.push(...this.#substitutesFor(peers, steps));
       }
       if (!isWorthRetrying(steps)) break;
     }
@@ -135,6 +137,14 @@ export class OnBehalf {
     const first = this.#firstBridges();
     const further = this.#bridgesBeyond(first.map(({ contact }) => contact));
     return [...first, ...further.map((contact) => new LookupPeer(contact))];
+  }
+
+  /** Further bridges, for the transports to which only failed ones lead. A site may have a second gateway. */
+  #substitutesFor(peers: readonly LookupPeer[], steps: readonly QueryStep[]): readonly LookupPeer[] {
+    const usable = peers.filter((_, i) => steps[i]?.type !== 'failed');
+    return this.#bridgesBeyond(usable.map(({ contact }) => contact))
+      .filter(({ id }) => !peers.some(({ contact }) => contact.id === id))
+      .map((contact) => new LookupPeer(contact));
   }
 
   /** The nodes that have reported nodes that we cannot dial, or else other bridges. */
