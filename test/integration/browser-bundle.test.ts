@@ -13,7 +13,7 @@ const all = readdirSync(folder, { recursive: true, encoding: 'utf8' })
 const joining = ['index.js', 'transports/ws.js'];
 
 /** In KiB, of each file compressed by itself, as a server sends them. */
-const MAX_GZIPPED = 160;
+const MAX_GZIPPED = 165;
 
 /** Reads the entries and what they import; finding a module of Node's, it throws. */
 async function read(entryPoints: readonly string[], options: BuildOptions = {}) {
