@@ -52,7 +52,7 @@ const WAYS = [
 ] as const;
 
 for (const [kind, from, to] of WAYS)
-  describe(`through a ${kind}, from the ${from} nodes to the ${to} ones,`, () => {
+  describe(`through a ${kind}, from the ${from} nodes to the ${to} ones${from === 'outer' ? ' @slow' : ''}`, () => {
     for (const by of ['find', 'watch'] as const) {
       it(
         `${by} shows each change within a second`,

@@ -1,15 +1,27 @@
 // A result is served only until one of its sources sends a notice, ends, or fails a renewal.
 
 import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.ts';
 import { closestOf } from '../../../src/base/id/closest-list.ts';
 import { keyOfId } from '../../../src/base/id/key.ts';
 import type { Message } from '../../../src/base/wire/messages.ts';
-import { type Disgover, idOf } from '../../../src/index.ts';
+import { type Contact, type Disgover, idOf } from '../../../src/index.ts';
+import { byPriority } from '../../support/few-holders.ts';
 import { rewriting } from '../../support/overheard.ts';
 import { byDistance } from '../../support/owners.ts';
 import type { SimulatedGroup } from '../../support/simulated-group.ts';
 import { sizeOf } from '../../support/size-of.ts';
-import { inGroup, isSearch, K, name, Readers, type Scene, sentDuring, sourcesDuring } from './readers.ts';
+import {
+  inGroup,
+  isNotice,
+  isSearch,
+  K,
+  name,
+  Readers,
+  type Scene,
+  sentDuring,
+  sourcesDuring,
+} from './readers.ts';
 
 /** Values of `sessionIdleMs`. */
 const [SHORT_MS, LONG_MS] = [60_000, 3_600_000];
@@ -27,7 +39,7 @@ const readerOf = ({ others, page }: Scene, kind: string) => (kind === 'listening
 
 for (const by of ['find', 'watch'] as const)
   for (const kind of ['listening', 'client-only'])
-    describe(`${by} at a ${kind} node shows a change within a second`, () => {
+    describe(`${by} at a ${kind} node shows a change within a second${kind === 'listening' ? ' @slow' : ''}`, () => {
       const ENDS: Readonly<Record<string, (group: SimulatedGroup, source: Disgover) => unknown>> = {
         'has closed': (group, source) => group.take(source).close(),
         'was killed': (group, source) => group.kill(source),
@@ -225,29 +237,80 @@ describe('a watch that gets no lease', () => {
 describe('a notice', () => {
   it(
     'counts although it overtakes the search that it ends',
-    inGroup(async ({ group, holders, others: [host], page, sleep }) => {
-      // A watch waits for two holders, so the first one's notice can come before the second one's response.
-      for (const [i, holder] of holders.entries()) group.slowDown(holder, 60 * i);
-      for (let delayMs = 0; delayMs <= 200; delayMs += 10) {
-        const name = `db-${delayMs}`;
-        await host.register({ name, data: 1 });
-        const update = sleep(Math.max(0, delayMs - 60)).then(() => host.register({ name, data: 2 }));
-        const find = sleep(Math.max(0, 60 - delayMs)).then(() => page.find({ name }, { agree: 3 }));
-        await Promise.all([update, find]);
-        await sleep(1_000);
-        expect((await page.find({ name }))?.data, name).to.equal(2);
-      }
-    }),
+    inGroup(
+      async ({ group, holders: [closest], others: [host], page, sleep }) => {
+        await host.register({ name, data: { of: ['a'] } });
+        // The find of a set waits for three holders, and then rests on the first one.
+        group.network.latencyMs = (_, from, to) =>
+          to === 'page' && from !== group.nameOf(closest) ? 150 : 5;
+        const update = sleep(80).then(() => host.register({ name, data: { of: ['b'] } }));
+        const [found] = await Promise.all([page.find({ name }), update]);
+        expect(found?.data).to.deep.equal({ of: ['a'] });
+        await new Readers(group, [page]).getSoon({ of: ['a', 'b'] });
+      },
+      gSet({ path: 'of' }),
+    ),
   );
 
   it(
-    'counts although the change came while the holder waited for the former host',
-    inGroup(async ({ group, others: [former, next], page, sleep }) => {
-      await former.register({ name, data: 1 });
-      await sleep(35_000);
-      group.slowDown(former, 150);
-      await Promise.all([page.find({ name }), sleep(20).then(() => next.register({ name, data: 2 }))]);
-      await new Readers(group, [page]).getSoon(2);
+    'counts although it overtakes the response of a holder that waits for a host',
+    inGroup(
+      async ({ group, others: [slow, fast], page, sleep }) => {
+        await slow.register({ name, data: { of: ['slow'] } });
+        await fast.register({ name, data: { of: ['fast'] } });
+        await sleep(35_000);
+        group.slowDown(slow, 200);
+        const end = sleep(100).then(() => fast.unregister({ name }));
+        await Promise.all([page.find({ name }), end]);
+        await new Readers(group, [page]).getSoon({ of: ['slow'] });
+      },
+      gSet({ path: 'of', leases: true }),
+    ),
+  );
+
+  it(
+    "leaves the cached contact as the incumbent of the reader's arbiter",
+    inGroup(async ({ group, others: [first, second] }) => {
+      const pairs: unknown[] = [];
+      const arbiter = (incumbent: Contact | undefined, candidate: Contact) => {
+        if (candidate.id === idOf(name)) pairs.push([incumbent?.data, candidate.data]);
+        return byPriority.arbiter(incumbent, candidate);
+      };
+      const reader = await group.start('outsider', ['node-0'], { listen: false, arbiter });
+      const readers = new Readers(group, [reader]);
+      await first.register({ name, data: 1 });
+      await readers.getSoon(1);
+      await second.register({ name, data: 2 });
+      await readers.getSoon(2);
+      expect(pairs).to.deep.include([1, 2]);
+    }, byPriority),
+  );
+
+  it(
+    "leaves a set's other members to the host that registers its part again",
+    inGroup(
+      async ({ group, others: [a, b] }) => {
+        await b.register({ name, data: { of: ['b'] } });
+        await a.register({ name, data: { of: ['a'] } });
+        await new Readers(group, [a]).getSoon({ of: ['a', 'b'] });
+        group.breakLinks(a);
+        await group.runtime.sleep(100);
+        expect((await a.register({ name, data: { of: ['a'] } })).data).to.deep.equal({ of: ['a', 'b'] });
+      },
+      gSet({ path: 'of', leases: true }),
+    ),
+  );
+
+  it(
+    'is not sent when the idle sessions of a client-only host close',
+    inGroup(async ({ group, others: [reader], page, sleep }) => {
+      await page.register({ name, data: 1 });
+      await sleep(45_000);
+      const sessionCount = sizeOf(page, 'sessions');
+      const readers = new Readers(group, [reader]);
+      const sent = await sentDuring(group, () => readers.keepGetting(1, 60_000));
+      expect(sizeOf(page, 'sessions')).to.be.below(sessionCount);
+      expect(sent.filter(isNotice)).to.have.length(0);
     }),
   );
 
