@@ -70,7 +70,7 @@ async function workFor(count: number, seed: number) {
   return work;
 }
 
-/** A watch that polls sends FIND-NODEs while nothing changes. */
+/** A watch that polls searches for its name while nothing changes. */
 export async function pages(): Promise<Figure[]> {
   await using started = new AsyncDisposableStack();
   const start = () =>
@@ -80,7 +80,7 @@ export async function pages(): Promise<Figure[]> {
   await server.call('publish', { name, data: 1 });
   await crowd.call('watch', { seed, name, count: PAGES });
   await sleep(10_000);
-  await crowd.call('countSearchers');
+  if ((await crowd.call('countSearchers')) < PAGES) throw new Error('a first search was not counted');
   const cpuBefore = server.cpuMs;
   await sleep(QUIET_MS);
   const cpuMs = server.cpuMs - cpuBefore;

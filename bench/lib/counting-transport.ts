@@ -4,7 +4,7 @@ import { tapped } from '../../src/testing/hops/engine/tapped-transport.ts';
 import type { Link, Transport } from '../../test/support/built/disgover.ts';
 
 /** docs/contributing/protocol.md: the first byte of a frame. */
-const FIND_NODE = 0x11;
+export const FIND_NODE = 0x11;
 const PING = 0x10;
 const PONG = 0x90;
 

@@ -1,20 +1,22 @@
 // A process of the benchmarks `pages` and `fresh --what pages`: the server, or a crowd of pages.
 
 import { subscribe } from 'node:diagnostics_channel';
-import { type Contact, Disgover, ws } from '../../test/support/built/disgover.ts';
+
+import { tapped } from '../../src/testing/hops/engine/tapped-transport.ts';
+import { type Contact, Disgover, idOf, ws } from '../../test/support/built/disgover.ts';
 import { serveCalls } from '../../test/support/processes/child.ts';
 import { machineTime } from '../../test/support/processes/machine-time.ts';
 import { inFlight } from '../../test/support/runs/in-flight.ts';
 import { sizeOf } from '../../test/support/size-of.ts';
-import { type CountingTransport, counted } from '../lib/counting-transport.ts';
+import { FIND_NODE } from '../lib/counting-transport.ts';
 import { used } from '../peers/measure-memory.ts';
 
 const AT_ONCE = 8;
 
 let server: Disgover;
 let accepted = 0;
-/** Of each watching page: its transport, and the last data of its watch with the machine's time. */
-const watching: { readonly transport: CountingTransport; data?: unknown; at: number }[] = [];
+/** Of each watching page: whether it has searched for the name, and the last data of its watch with the machine's time. */
+const watching: { hasSearched: boolean; data?: unknown; at: number }[] = [];
 
 /** A browser's node keeps no hints either. */
 const startPage = (seed: Contact, transport = ws({ listen: false })) =>
@@ -48,9 +50,17 @@ const calls = {
   },
 
   async watch({ seed, name, count }: { seed: Contact; name: string; count: number }): Promise<void> {
+    const id = Buffer.from(idOf(name), 'base64');
     await inFlight(AT_ONCE, count, async () => {
-      const page = { transport: counted(ws({ listen: false })), at: 0 };
-      const node = await startPage(seed, page.transport);
+      const page = { hasSearched: false, at: 0 };
+      const replace = (frame: Uint8Array) => {
+        page.hasSearched ||= frame[0] === FIND_NODE && Buffer.from(frame).includes(id);
+        return frame;
+      };
+      const node = await startPage(
+        seed,
+        tapped(ws({ listen: false }), () => ({ onFrame() {}, replace })),
+      );
       watching.push(page);
       const follow = async () => {
         for await (const contact of node.watch({ name }))
@@ -60,10 +70,10 @@ const calls = {
     });
   },
 
-  /** How many watching pages have sent a FIND-NODE since the last call. */
+  /** How many watching pages have searched for the name since the last call. */
   countSearchers(): number {
-    const count = watching.filter(({ transport }) => transport.sent > 0).length;
-    for (const { transport } of watching) transport.sent = 0;
+    const count = watching.filter(({ hasSearched }) => hasSearched).length;
+    for (const page of watching) page.hasSearched = false;
     return count;
   },
 

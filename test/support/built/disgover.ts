@@ -3,7 +3,7 @@
 
 const load = (subPath: string): Promise<unknown> => import(`disgover${subPath}`);
 
-export const { Disgover, Identity } = (await load('')) as typeof import('../../../src/index.ts');
+export const { Disgover, Identity, idOf } = (await load('')) as typeof import('../../../src/index.ts');
 export const { actors } = (await load('/actors')) as typeof import('../../../src/actors/index.ts');
 export const { joinCluster } = (await load('/cluster')) as typeof import('../../../src/cluster/index.ts');
 export const { startAgent } = (await load('/agent')) as typeof import('../../../src/agent/index.ts');
