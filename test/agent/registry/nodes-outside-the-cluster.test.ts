@@ -33,6 +33,8 @@ describe('a find at an agent, of an entity outside the cluster', () => {
     story(async ({ world, a, sleep }) => {
       const transport = memory({ network: world.network, host: '127.1.0.99', port: 1 });
       const host = await Disgover.start({ transport, runtime: world.runtime, seeds: [a.node.contact] });
+      // A request of the join that got no response would put the host in doubt, however young its copy is.
+      await sleep(40_000);
       await host.register({ id: idOf('db'), data: 1 });
       const statusOf = async (query: string) => (await a.ask('GET', `/v1/names/db?${query}`)).status;
       expect(await statusOf('alive=true')).to.equal(200);
