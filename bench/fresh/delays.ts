@@ -59,6 +59,8 @@ export async function power({ seed }: Parameters): Promise<Figure[]> {
         await use(group, reads, name, usedMs);
         group.kill(primary, { silent: true });
         const ms = await msUntil(group, reads, name, until === 'backup' ? 2 : undefined, 100);
+        // The machine comes back without the program, so that the next trial meets no silent node but its own.
+        group.network.restart(name);
         worst[until] = Math.max(worst[until], ms / 1_000);
       }
   });

@@ -20,7 +20,6 @@ export const flags = {
   what: choices(PARTS, `what is measured; ${RATIOS.join(', ')} need --released`, ['peers']),
   released: text('a built clone of an earlier release'),
   trials: integer(1, 50, 'peers: kills, and changes of each kind', 20),
-  freezes: integer(1, 5, 'peers: hosts that are frozen', 5),
   rounds: integer(1, 99, 'cpu: a figure is their median', 21),
   seed: seed(1),
   json: file('where the results are written'),

@@ -22,8 +22,12 @@ const CHANGED_IN = ['disgover', 'etcd, lease of 10 s', 'Consul, TTL check'] as c
 const CHANGES = { 'a new name after a miss': 'first', 'an update': 'second', 'an unregister': undefined };
 /** The kernel of a frozen process still accepts connections. */
 const BLIND_TO_FREEZES = 'Consul, TCP check';
-/** Longer than the cache of finds lasts, so that the results of the readers have all ages. */
-const SETTLE_MS = 35_000;
+/** Hosts start in waves of this many. With all at once, dozens of nodes would queue for the cores after each event. */
+const WAVE = 4;
+/** They stay a minority of the listening nodes. */
+const FROZEN = 4;
+/** The hosts of a wave run this long before the first fault. */
+const SETTLE_MS = 10_000;
 /** The pause before a fault is random, between one and three times this. */
 const GAP_MS = 1_000;
 
@@ -35,30 +39,36 @@ interface Host {
 /** The milliseconds of one trial. */
 type Trial = Partial<Record<System, number>>;
 
-export async function peers({ trials, freezes, seed }: Parameters): Promise<Figure[]> {
+export async function peers({ trials, seed }: Parameters): Promise<Figure[]> {
   await using site = new Site();
   await site.start();
-  const hosts: Host[] = [];
-  for (let i = 0; i < freezes + trials; i++) hosts.push(await startHost(site, `host-${i}`));
-  await sleep(SETTLE_MS);
   const random = new VirtualRuntime({ seed });
   const pause = () => sleep(GAP_MS * (1 + 2 * random.random()));
   const changed = await changes(site, trials);
-  // The frozen hosts come first, while they are a small part of the group.
-  const frozen = await freeze(site, hosts.slice(0, freezes), pause);
-  return [...(await kill(site, hosts.slice(freezes), pause)), ...changed, ...frozen];
+  const killed: Trial[] = [];
+  while (killed.length < trials) {
+    const hosts = await startHosts(site, `killed-${killed.length}`, Math.min(WAVE, trials - killed.length));
+    killed.push(...(await kill(site, hosts, pause)));
+  }
+  const frozen = await freeze(site, await startHosts(site, 'frozen', FROZEN), pause);
+  return [...figuresOfKills(killed), ...changed, ...frozen];
 }
 
-async function startHost(site: Site, name: string): Promise<Host> {
-  const process = await site.add();
-  await Promise.all(SYSTEMS.map((system) => process.call('write', { system, name, value: 'up' })));
-  await site.tellReaders('use', name);
-  return { name, process };
+async function startHosts(site: Site, prefix: string, count: number): Promise<Host[]> {
+  const hosts: Host[] = [];
+  while (hosts.length < count) {
+    const [name, process] = [`${prefix}-${hosts.length}`, await site.add()];
+    await Promise.all(SYSTEMS.map((system) => process.call('write', { system, name, value: 'up' })));
+    await site.tellReaders('use', name);
+    hosts.push({ name, process });
+  }
+  await sleep(SETTLE_MS);
+  return hosts;
 }
 
 async function changes(site: Site, trials: number): Promise<Figure[]> {
   const host = await site.add();
-  await sleep(10_000);
+  await sleep(SETTLE_MS);
   const results = new Map<string, Trial[]>();
   // The first trial warms up, and gets the lease from etcd.
   for (let i = -1; i < trials; i++) {
@@ -100,15 +110,19 @@ async function freeze(site: Site, hosts: readonly Host[], pause: () => Promise<v
   ];
 }
 
-async function kill(site: Site, hosts: readonly Host[], pause: () => Promise<void>): Promise<Figure[]> {
-  const trials = await inTurn(site, hosts, SYSTEMS, async ({ name, process }) => {
+function kill(site: Site, hosts: readonly Host[], pause: () => Promise<void>): Promise<Trial[]> {
+  return inTurn(site, hosts, SYSTEMS, async ({ name, process }) => {
     await site.tellReaders('time', name);
     await pause();
     const at = machineTime();
     await process.end();
     await sleep(GAP_MS);
+    await site.tellReaders('time', undefined);
     return at;
   });
+}
+
+function figuresOfKills(trials: readonly Trial[]): Figure[] {
   const medianOf = (system: System) => median(timesOf(system, trials));
   return [
     ...figuresOf('a kill', 'disgover', trials, 1_000),
