@@ -4,7 +4,6 @@ import type { Contact } from '../../src/index.ts';
 import type { Figure } from '../../test/support/runs/figures.ts';
 import { ID_OF_KEY, SimulatedGroup } from '../../test/support/simulated-group.ts';
 import { buildsOf } from '../lib/builds.ts';
-import { SIZES } from '../lib/hosted-names.ts';
 import type { Parameters } from './main.ts';
 
 const ONE_WAY_MS = 5;
@@ -17,10 +16,10 @@ const rankOf = ({ data }: Contact) => (data as { rank?: number } | undefined)?.r
 /** Gives the port of a name. */
 type Read = (name: string) => Promise<number | undefined>;
 
-export async function changes({ seed }: Parameters): Promise<Figure[]> {
+export async function changes(parameters: Parameters): Promise<Figure[]> {
   const steps = { 'a new name after a miss': 1, 'an update': 2, 'an unregister': undefined };
   const times = new Map<string, number[]>();
-  await inGroups(seed, async (group, reads) => {
+  await inGroups(parameters, async (group, reads) => {
     for (const [i, listen] of [true, false].entries()) {
       const host = await group.start(`host-${i}`, ['node-0'], { listen });
       await group.runtime.sleep(40_000);
@@ -45,9 +44,9 @@ export async function changes({ seed }: Parameters): Promise<Figure[]> {
   }));
 }
 
-export async function power({ seed }: Parameters): Promise<Figure[]> {
+export async function power(parameters: Parameters): Promise<Figure[]> {
   const worst = { backup: 0, miss: 0 };
-  await inGroups(seed, async (group, reads) => {
+  await inGroups(parameters, async (group, reads) => {
     const backup = await group.start('backup', ['node-0']);
     for (const usedMs of USED_MS)
       for (const until of ['backup', 'miss'] as const) {
@@ -72,12 +71,12 @@ export async function power({ seed }: Parameters): Promise<Figure[]> {
 
 /** Runs the story at each size, with four more nodes that read: by `find` or a resolver, and listening or not. */
 async function inGroups(
-  seed: number,
+  { seed, nodes: sizes }: Parameters,
   story: (group: SimulatedGroup, reads: readonly Read[]) => Promise<void>,
 ) {
   const { now: build } = await buildsOf(undefined);
   const options = { build, ...ID_OF_KEY, ...build.byRank(rankOf) };
-  for (const size of SIZES)
+  for (const size of sizes)
     await new SimulatedGroup(seed, options, { latencyMs: ONE_WAY_MS }).run(
       async (group) => {
         await group.startMany(size);

@@ -1,9 +1,10 @@
-// How soon a crash or a change reaches the caches of readers, and what that costs. FRESH.md has the methods and the figures.
+// How soon a crash or a change reaches the caches of readers, and what that costs. SPEED.md has the methods and the figures.
 
-import { type Figure, printFigures, type Run } from '../../test/support/runs/figures.ts';
-import { choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.ts';
+import { printFigures, type Run } from '../../test/support/runs/figures.ts';
+import { choices, file, type Given, integer, integers, seed, text } from '../../test/support/runs/flags.ts';
 import { record } from '../../test/support/runs/results.ts';
 import { UsageError } from '../../test/support/runs/usage-error.ts';
+import { SIZES } from '../lib/hosted-names.ts';
 import { cpu } from './cpu.ts';
 import { pages, readers } from './crowds.ts';
 import { changes, power } from './delays.ts';
@@ -20,6 +21,7 @@ export const flags = {
   what: choices(PARTS, `what is measured; ${RATIOS.join(', ')} need --released`, ['peers']),
   released: text('a built clone of an earlier release'),
   trials: integer(1, 50, 'peers: kills, and changes of each kind', 20),
+  nodes: integers(5, 100, 'changes, power, outages, tls: the sizes of the groups', SIZES),
   rounds: integer(1, 99, 'cpu: a figure is their median', 21),
   seed: seed(1),
   json: file('where the results are written'),
@@ -33,9 +35,8 @@ export async function run(parameters: Parameters): Promise<void> {
     throw new UsageError(`--what ${ratio} needs --released`);
   const runs: Record<string, Run> = {};
   for (const part of parameters.what) {
-    const figures: readonly Figure[] = await MEASURES[part](parameters);
-    runs[part] = { figures };
+    runs[part] = { figures: await MEASURES[part](parameters) };
+    printFigures({ [part]: runs[part] });
   }
-  printFigures(runs);
   record(parameters.json, { bench: 'fresh', parameters, runs });
 }

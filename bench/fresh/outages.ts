@@ -4,7 +4,7 @@ import type { Disgover } from '../../src/index.ts';
 import type { Figure } from '../../test/support/runs/figures.ts';
 import type { Repair, SimulatedGroup } from '../../test/support/simulated-group.ts';
 import { buildsOf } from '../lib/builds.ts';
-import { atRate, NAMES, pick, SIZES, withHost } from '../lib/hosted-names.ts';
+import { atRate, NAMES, pick, withHost } from '../lib/hosted-names.ts';
 import type { Parameters } from './main.ts';
 
 type Fault = (group: SimulatedGroup, host: Disgover, round: number) => Repair;
@@ -26,10 +26,10 @@ const HOSTS = [
 ];
 
 /** Each host has ten outages, of 10 to 28 s. Three nodes use its names all the time, and all others now and then. */
-export async function outages({ seed }: Parameters): Promise<Figure[]> {
+export async function outages({ seed, nodes: sizes }: Parameters): Promise<Figure[]> {
   const { now: build } = await buildsOf(undefined);
   const figures: Figure[] = [];
-  for (const size of SIZES)
+  for (const size of sizes)
     for (const { kind, listen, fault } of HOSTS) {
       const results: Result[] = [];
       await withHost({ build, seed, size, listen }, async (group, host, others) => {

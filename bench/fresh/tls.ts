@@ -7,7 +7,8 @@ import { Disgover, tcp } from '../../test/support/built/disgover.ts';
 import { mutualTls } from '../../test/support/certificates.ts';
 import { Child } from '../../test/support/processes/child.ts';
 import type { Figure } from '../../test/support/runs/figures.ts';
-import { NAMES, SIZES } from '../lib/hosted-names.ts';
+import { NAMES } from '../lib/hosted-names.ts';
+import type { Parameters } from './main.ts';
 import { missesIn, type Result, resultOf } from './outages.ts';
 import type { Calls } from './tls-host.ts';
 
@@ -20,9 +21,9 @@ const FREEZES = [
   { afterMs: 10_000, forMs: 28_000 },
 ];
 
-export async function tls(): Promise<Figure[]> {
+export async function tls({ nodes: sizes }: Parameters): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const size of SIZES) figures.push(...(await among(size)));
+  for (const size of sizes) figures.push(...(await among(size)));
   return figures;
 }
 
