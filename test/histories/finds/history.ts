@@ -114,7 +114,7 @@ export function historyOfSets(seed: number): FindHistory {
 
 const extremeSizes: Record<number, Partial<FindHistory>> = {
   2: { nodes: 3, hasDialOnly: false },
-  10: { nodes: 60, k: 20, replicas: 4, hasKeys: false, hasBulk: false },
+  10: { nodes: 60, k: 20, replicas: 4, hasKeys: false, hasBulk: false, hasReaders: false },
 };
 
 function inCluster(history: FindHistory): FindHistory {

@@ -295,15 +295,25 @@ export class Timeline {
 
   /** The listening nodes that were closest to the name at that time. Each transport has holders of its own. */
   holdersOf(name: string, at: number, transport?: string): Machine[] {
-    return this.#byDistance(name, at, transport).slice(0, this.#replicas);
+    const { k, replicas = k } = this.#history;
+    const target = positionOf(name);
+    return this.machines
+      .filter(({ startedAt, stoppedAt, isClientOnly }) => startedAt <= at && at < stoppedAt && !isClientOnly)
+      .filter(({ transports }) => transport === undefined || transports.includes(transport))
+      .sort((a, b) => Number((a.position ^ target) - (b.position ^ target)))
+      .slice(0, replicas);
   }
 
-  /** Whether a node takes itself for a holder of the name, because it has not met a closer one. Hosts no longer announce to it. */
+  /** Whether a node that has joined later has displaced a holder of the name, which has not met it. Hosts no longer announce to that one. */
   hasFalseHolder(name: string, transport: string): boolean {
-    const nodes = this.#byDistance(name, this.now, transport);
-    const knowsHolders = ({ peers }: Machine, at: number) =>
-      nodes.slice(0, at).filter((one) => peers.has(one)).length >= this.#replicas;
-    return nodes.some((one, at) => at >= this.#replicas && !knowsHolders(one, at));
+    const holders = this.holdersOf(name, this.now, transport);
+    const isFalse = (former: Machine, newcomer: Machine) =>
+      former.stoppedAt > this.now && !holders.includes(former) && !former.peers.has(newcomer);
+    return holders
+      .filter((one) => this.machines.indexOf(one) >= this.#history.nodes)
+      .some((one) =>
+        this.holdersOf(name, one.startedAt - 1, transport).some((former) => isFalse(former, one)),
+      );
   }
 
   canDial(from: Place, to: Place): boolean {
@@ -313,18 +323,6 @@ export class Timeline {
   /** The same proved key, or the same address, is the same host. */
   isSameHost(a: Place, b: Place): boolean {
     return (a.key === b.key && this.#hasKey(a)) || (a.address === b.address && !a.isClientOnly);
-  }
-
-  get #replicas(): number {
-    return this.#history.replicas ?? this.#history.k;
-  }
-
-  #byDistance(name: string, at: number, transport: string | undefined): Machine[] {
-    const target = positionOf(name);
-    return this.machines
-      .filter(({ startedAt, stoppedAt, isClientOnly }) => startedAt <= at && at < stoppedAt && !isClientOnly)
-      .filter(({ transports }) => transport === undefined || transports.includes(transport))
-      .sort((a, b) => Number((a.position ^ target) - (b.position ^ target)));
   }
 
   /** Whether the node is the first that the other transport cannot reach. No earlier result rests on its side. */
