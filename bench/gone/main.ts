@@ -58,7 +58,7 @@ async function last({ now: build, seed }: Setting): Promise<Figure[]> {
           names.close();
         });
       const name = `the last result with a ${listen ? 'listening' : 'client-only'} host, ${silent ? 'without power' : 'killed'}`;
-      figures.push({ name, value: Math.max(...seconds), unit: 's', most: silent ? 45 : listen ? 1 : 35 });
+      figures.push({ name, value: Math.max(0, ...seconds), unit: 's', most: silent ? 45 : listen ? 1 : 35 });
     }
   return figures;
 }
