@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { byRank } from '../../../arbiters/vector-clock.ts';
-import { inGroup, isSearch, name, Readers, sentDuring } from './readers.ts';
+import { inGroup, isNotice, isSearch, name, Readers, sentDuring } from './readers.ts';
 
 const BY_RANK = byRank(({ data }) => Number(data));
 
@@ -93,6 +93,20 @@ describe('the readers of a host that has gone', () => {
   );
 
   it(
+    'keep missing it when its port no longer refuses connections, but stays silent',
+    inGroup(async ({ group, holders, others: [host, other], page }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.get(1);
+      group.kill(host);
+      await readers.getSoon(undefined);
+      await readers.keepGetting(undefined, 3_000);
+      group.network.crash(group.nameOf(host), { silent: true });
+      await readers.keepGetting(undefined, 40_000);
+    }),
+  );
+
+  it(
     'miss it at their first find, if it was killed while nobody used its name',
     inGroup(async ({ group, holders, others: [host, other], page }) => {
       await host.register({ name, data: 1 });
@@ -119,6 +133,21 @@ describe('after a loss of power, the readers of a name in use', () => {
           await readers.get(1);
         }, BY_RANK),
       );
+
+  it(
+    'do not go back to the primary because another holder has not checked it yet',
+    inGroup(async ({ group, others: [primary, backup], page, sleep }) => {
+      await primary.register({ name, data: 2 });
+      await backup.register({ name, data: 1 });
+      const readers = new Readers(group, [page]);
+      await readers.keepGetting(2, 10_000);
+      group.kill(primary, { silent: true });
+      const hasNotice = async () => (await sentDuring(group, () => readers.use(250))).some(isNotice);
+      for (let i = 0; i < 48 && !(await hasNotice()); i++);
+      await sleep(100);
+      await readers.get(1);
+    }, BY_RANK),
+  );
 
   it(
     'miss a sole host within 51 s',

@@ -6,7 +6,7 @@
 // So after a failed check the node keeps asking the host, once for all its ids. The copies stay in the store: the host may
 // return, and a successor's version must follow theirs.
 //
-// Invariant: a host is given up only if its own address has refused the last check, or if it has been out of reach for
+// Invariant: a host is given up only if its own address has refused a check, or if it has been out of reach for
 // times.silentNodeMs. Any response or announce of the host ends that. `confirmer.ts` also gives up a copy if a new process
 // responds at its address. That is not recorded here, because the new process may register the id at any moment.
 
@@ -35,6 +35,8 @@ export interface Absence {
   readonly since: number;
   /** What the host is asked about. */
   readonly copy: HostCopy;
+  /** Its address has refused a check. Whatever takes the port later does not bring the process back. */
+  hasExited: boolean;
   lastFailure: Failure;
   lastAskedAt: number;
   lastFailedAt: number;
@@ -71,7 +73,9 @@ export class Absences {
     const now = this.#deps.now();
     const hostKey = hostKeyOf(copy.contact, copy.host);
     const known = this.#byHost.get(hostKey);
+    const hasExited = !mayAnswerLater(failure, copy);
     if (known !== undefined && !isSeenAfter(copy, known.since)) {
+      known.hasExited ||= hasExited;
       known.lastFailure = failure;
       known.lastAskedAt = askedAt;
       known.lastFailedAt = now;
@@ -80,7 +84,7 @@ export class Absences {
     // A check that has taken longer shows a pause of this process.
     const failingSince = Math.max(askedAt, now - limits.lookupMs);
     const since = Math.max(failingSince - goneMs, Math.min(failingSince, copy.seenAt ?? Infinity));
-    const absence = { since, copy, lastFailure: failure, lastAskedAt: askedAt, lastFailedAt: now };
+    const absence = { since, copy, hasExited, lastFailure: failure, lastAskedAt: askedAt, lastFailedAt: now };
     this.#byHost.set(hostKey, absence);
     void this.#keepAsking(hostKey, absence);
   }
@@ -100,7 +104,8 @@ export class Absences {
       // While this process was paused, the host may have run. The next check decides about one that was given up before.
       if (now() > dueAt + times.redeliveryMs && !isFinal(absence)) break;
       const isDecisive = !isFinal(absence) && now() >= absence.since + times.silentNodeMs;
-      if (isOpen() && (isDecisive || now() - absence.lastFailedAt >= pauseMs / 2)) await ask(absence.copy);
+      const isDue = now() - absence.lastFailedAt >= pauseMs / 2 && !wouldDelayVerdict(absence, now());
+      if (isOpen() && (isDecisive || isDue)) await ask(absence.copy);
     }
     if (isOpen()) this.end(hostKey);
   }
@@ -112,6 +117,12 @@ export class Absences {
   }
 }
 
-function isFinal({ since, copy, lastFailure, lastAskedAt }: Absence): boolean {
-  return !mayAnswerLater(lastFailure, copy) || lastAskedAt - since >= times.silentNodeMs;
+/** Whether a check that begins now could still be dialling when the decisive one is due, and so delay it. */
+export function wouldDelayVerdict(absence: Readonly<Absence>, now: number): boolean {
+  const untilDecisiveMs = absence.since + times.silentNodeMs - now;
+  return !isFinal(absence) && untilDecisiveMs > 0 && untilDecisiveMs < limits.handshakeMs;
+}
+
+function isFinal({ since, hasExited, lastAskedAt }: Readonly<Absence>): boolean {
+  return hasExited || lastAskedAt - since >= times.silentNodeMs;
 }
