@@ -43,7 +43,8 @@ export class Readers {
   readonly #remoteReaders = new WeakMap<Session, RemoteReader>();
   readonly #backlog: Backlog = { size: 0 };
   readonly #ownReader: Reader;
-  #isChecking = false;
+  /** When the hosts of the ids in use are next looked at. Absent while no id is in use. */
+  #nextRoundAt: number | undefined;
   #isJoinPending = false;
 
   constructor(deps: ReadersDeps) {
@@ -193,30 +194,32 @@ export class Readers {
     const usedUntil = until - (times.leaseMs - limits.cacheMs);
     entry.usedUntil = Math.max(entry.usedUntil, usedUntil);
     if (lease !== undefined) this.#deps.leases.use(lease, usedUntil);
-    this.#checkHosts(entry, this.#now);
-    if (!this.#isChecking) void this.#checkWhileUsed();
+    if (this.#nextRoundAt === undefined) void this.#checkWhileUsed();
+    this.#checkHosts(entry);
   }
 
-  #checkHosts(entry: Entry, dueBy: number): void {
+  /** A host that would be due before the next round is checked now. The margin allows for a round that is late. */
+  #checkHosts(entry: Entry): void {
+    const dueBy = (this.#nextRoundAt as number) - 0.1 * times.checkRoundMs;
     entry.hosts ??= this.#usedHosts.hostsOf(entry.id);
     this.#usedHosts.check(entry.id, entry.hosts, entry.watchedUntil > this.#now, dueBy);
   }
 
   /** Each round also looks for the changes that have no event: a copy has expired, or the cluster has decided about its host. */
   async #checkWhileUsed(): Promise<void> {
-    this.#isChecking = true;
+    this.#nextRoundAt = this.#now + times.checkRoundMs;
     for (let isUsed = true; isUsed;) {
       await this.#deps.alarms.sleep(times.checkRoundMs);
       const now = this.#now;
+      this.#nextRoundAt = now + times.checkRoundMs;
       const used = [...this.#grants.entries()].filter(({ usedUntil }) => usedUntil > now);
       for (const entry of used) {
         this.endIfChanged(entry.id);
-        // A host that would be due before the next round is checked in this one.
-        if (entry.grants !== undefined) this.#checkHosts(entry, now + 0.9 * times.checkRoundMs);
+        if (entry.grants !== undefined) this.#checkHosts(entry);
       }
       isUsed = used.length > 0;
     }
-    this.#isChecking = false;
+    this.#nextRoundAt = undefined;
   }
 
   async #endIfNoHolder(): Promise<void> {
