@@ -2,11 +2,28 @@
 
 import { expect } from 'chai';
 import { byRank } from '../../../arbiters/vector-clock.ts';
+import { SimulatedGroup } from '../../support/simulated-group.ts';
 import { inGroup, isNotice, isSearch, name, Readers, sentDuring } from './readers.ts';
 
 const BY_RANK = byRank(({ data }) => Number(data));
 
 describe('the readers of a running host', () => {
+  it('never miss a client-only host whose proxy hangs up on all its relays again and again', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(3);
+      const host = await group.start('host', ['node-0'], { listen: false });
+      await host.register({ name, data: 1 });
+      const [finder, watcher] = [
+        new Readers(group, group.all.slice(0, 3)),
+        new Readers(group, [group.get('node-0')], 'watch'),
+      ];
+      for (const gapMs of [7_000, 7_000, 45_000]) {
+        group.breakLinks(host);
+        await finder.keepGetting(1, gapMs);
+        await watcher.get(1);
+      }
+    }));
+
   for (const listen of [true, false]) {
     const kind = listen ? 'listening' : 'client-only';
 

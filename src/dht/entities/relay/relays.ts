@@ -218,7 +218,8 @@ export class Relays {
     if (wasDroppedMeanwhile || session === relay.session) return;
     const now = this.#deps.now();
     const isUnresponsive = session === undefined;
-    const keepsDisconnecting = now - relay.reconnectedAt < limits.relayKeepAliveMs;
+    // The last relay stays, because without one the holders would give this host up.
+    const keepsDisconnecting = now - relay.reconnectedAt < limits.relayKeepAliveMs && this.size > 1;
     if (isUnresponsive || keepsDisconnecting) {
       this.#drop(relay, { mayRestart: isUnresponsive });
       return;
