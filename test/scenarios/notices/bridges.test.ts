@@ -126,6 +126,28 @@ describe('beside two gateways, the watches of names of their own network', () =>
   );
 });
 
+describe('more watches than a bridge searches for at once', () => {
+  for (const data of [1, undefined])
+    it(
+      `come to rest, if their names ${data ? 'exist' : 'do not exist'}`,
+      withSides(
+        'bridge',
+        async (group, { outer, north }) => {
+          const names = Array.from({ length: 60 }, (_, i) => `db-${i}`);
+          if (data) await Promise.all(names.map((name) => outer[0]?.register({ name, data })));
+          const watches = names.map((name) => recordWatch(group, north[0] as Disgover, name));
+          await group.runtime.sleep(5_000);
+          expect(watches.map((seen) => seen.map(({ contact }) => contact?.data))).to.deep.equal(
+            names.map(() => [data]),
+          );
+          const sent = await sentDuring(group, () => group.runtime.sleep(20_000));
+          expect(sent.filter(isSearch)).to.have.length(0);
+        },
+        3,
+      ),
+    );
+});
+
 describe("while another site's gateway is down, a find behind a gateway", () => {
   it(
     'shows a change of an outer name within a second',

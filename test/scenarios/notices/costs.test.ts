@@ -228,3 +228,22 @@ describe('an idle watch', () => {
       await readers.getSoon(2);
     }));
 });
+
+describe('a flood of finds', () => {
+  it(
+    'does not delay a watch at the same node',
+    inGroup(async ({ group, others: [host], page, sleep }) => {
+      await host.register({ name, data: 1 });
+      const seen = recordWatch(group, page, name);
+      await sleep(1_000);
+      let ended = 0;
+      const flood = Array.from({ length: 3_000 }, (_, i) =>
+        page.find({ name: `cold-${i}` }).then(() => ended++),
+      );
+      await host.register({ name, data: 2 });
+      await sleep(150);
+      expect([seen.at(-1)?.contact?.data, ended < flood.length / 2]).to.deep.equal([2, true]);
+      await Promise.all(flood);
+    }),
+  );
+});
