@@ -5,7 +5,7 @@ import { median } from '../../test/support/runs/stats.ts';
 import type { Cost } from '../steady/cost.ts';
 import { startVersions, type Version } from '../steady/version.ts';
 import { beside, type Comparison } from './beside.ts';
-import type { Parameters } from './main.ts';
+import type { Parameters } from './parameters.ts';
 
 const WARMING_ROUNDS = 6;
 const COLD_FINDS = 256;

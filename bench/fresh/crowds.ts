@@ -7,7 +7,7 @@ import type { Figure } from '../../test/support/runs/figures.ts';
 import { ID_OF_KEY, SimulatedGroup } from '../../test/support/simulated-group.ts';
 import { buildsOf } from '../lib/builds.ts';
 import type { Calls } from '../pages/program.ts';
-import type { Parameters } from './main.ts';
+import type { Parameters } from './parameters.ts';
 
 const name = 'config';
 const HOLDERS = 5;

@@ -4,7 +4,7 @@ import type { Contact } from '../../src/index.ts';
 import type { Figure } from '../../test/support/runs/figures.ts';
 import { ID_OF_KEY, SimulatedGroup } from '../../test/support/simulated-group.ts';
 import { buildsOf } from '../lib/builds.ts';
-import type { Parameters } from './main.ts';
+import type { Parameters } from './parameters.ts';
 
 const ONE_WAY_MS = 5;
 const PATIENCE_MS = 120_000;

@@ -6,7 +6,7 @@ import type { Figure } from '../../test/support/runs/figures.ts';
 import { ID_OF_KEY, SimulatedGroup } from '../../test/support/simulated-group.ts';
 import { type Build, buildsOf } from '../lib/builds.ts';
 import { beside, type Comparison } from './beside.ts';
-import type { Parameters } from './main.ts';
+import type { Parameters } from './parameters.ts';
 
 const NODES = 30;
 const HOSTS = 20;

@@ -1,15 +1,15 @@
 // How soon a crash or a change reaches the caches of readers, and what that costs. SPEED.md has the methods and the figures.
 
 import { printFigures, type Run } from '../../test/support/runs/figures.ts';
-import { choices, file, type Given, integer, integers, seed, text } from '../../test/support/runs/flags.ts';
+import { choices, file, type Given } from '../../test/support/runs/flags.ts';
 import { record } from '../../test/support/runs/results.ts';
 import { UsageError } from '../../test/support/runs/usage-error.ts';
-import { SIZES } from '../lib/hosted-names.ts';
 import { cpu } from './cpu.ts';
 import { pages, readers } from './crowds.ts';
 import { changes, power } from './delays.ts';
 import { dead, frames } from './frames.ts';
 import { outages } from './outages.ts';
+import { flagsOfParts } from './parameters.ts';
 import { peers } from './peers.ts';
 import { tls } from './tls.ts';
 
@@ -19,17 +19,11 @@ const RATIOS: readonly string[] = ['frames', 'dead', 'cpu'];
 
 export const flags = {
   what: choices(PARTS, `what is measured; ${RATIOS.join(', ')} need --released`, ['peers']),
-  released: text('a built clone of an earlier release'),
-  trials: integer(1, 50, 'peers: kills, and changes of each kind', 20),
-  nodes: integers(5, 100, 'changes, power, outages, tls: the sizes of the groups', SIZES),
-  rounds: integer(1, 99, 'cpu: a figure is their median', 21),
-  seed: seed(1),
+  ...flagsOfParts,
   json: file('where the results are written'),
 };
 
-export type Parameters = Given<typeof flags>;
-
-export async function run(parameters: Parameters): Promise<void> {
+export async function run(parameters: Given<typeof flags>): Promise<void> {
   const ratio = parameters.what.find((part) => RATIOS.includes(part));
   if (ratio !== undefined && parameters.released === undefined)
     throw new UsageError(`--what ${ratio} needs --released`);

@@ -5,7 +5,7 @@ import type { Figure } from '../../test/support/runs/figures.ts';
 import type { Repair, SimulatedGroup } from '../../test/support/simulated-group.ts';
 import { buildsOf } from '../lib/builds.ts';
 import { atRate, NAMES, pick, withHost } from '../lib/hosted-names.ts';
-import type { Parameters } from './main.ts';
+import type { Parameters } from './parameters.ts';
 
 type Fault = (group: SimulatedGroup, host: Disgover, round: number) => Repair;
 

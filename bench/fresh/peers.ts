@@ -6,7 +6,7 @@ import { VirtualRuntime } from '../../test/support/built/disgover.ts';
 import { machineTime } from '../../test/support/processes/machine-time.ts';
 import type { Figure } from '../../test/support/runs/figures.ts';
 import { median } from '../../test/support/runs/stats.ts';
-import type { Parameters } from './main.ts';
+import type { Parameters } from './parameters.ts';
 import type { System } from './program.ts';
 import { type Process, Site } from './site.ts';
 

@@ -8,8 +8,8 @@ import { mutualTls } from '../../test/support/certificates.ts';
 import { Child } from '../../test/support/processes/child.ts';
 import type { Figure } from '../../test/support/runs/figures.ts';
 import { NAMES } from '../lib/hosted-names.ts';
-import type { Parameters } from './main.ts';
 import { missesIn, type Result, resultOf } from './outages.ts';
+import type { Parameters } from './parameters.ts';
 import type { Calls } from './tls-host.ts';
 
 const SETTLE_MS = 15_000;
