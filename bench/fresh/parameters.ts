@@ -7,7 +7,7 @@ export const flagsOfParts = {
   released: text('a built clone of an earlier release'),
   trials: integer(1, 50, 'peers: kills, and changes of each kind', 20),
   nodes: integers(5, 100, 'changes, power, outages, tls: the sizes of the groups', SIZES),
-  rounds: integer(1, 99, 'cpu: a figure is their median', 21),
+  rounds: integer(1, 99, 'cpu: a figure is their median', 61),
   seed: seed(1),
 };
 
