@@ -6,6 +6,7 @@ import { Clusters, listed, stateOf } from '../support/clusters.ts';
 import { idOf } from '../support/ids.ts';
 import { followOutsideChanges } from '../support/outside-changes.ts';
 import { withKey } from '../support/owners.ts';
+import { recordWatch } from '../support/record-watch.ts';
 import { SimulatedGroup } from '../support/simulated-group.ts';
 
 const id = idOf('printer');
@@ -116,4 +117,26 @@ describe('a member that restarts at once as a plain node', () => {
         }
       });
     });
+});
+
+describe("a member's watch of another member's name, whose holders are plain nodes,", () => {
+  for (const end of ['an unregister', 'a kill'])
+    it(`ends after ${end}, although the holders learn of that before the list does`, () =>
+      new SimulatedGroup(1, { k: 4 }).run(async (group) => {
+        await new Clusters(group).joinMany(4);
+        const host = group.get('node-2');
+        const watchers = group.all.filter((node) => node !== host);
+        for (let i = 0; i < 14; i++) await group.start(`plain-${i}`, ['node-0']);
+        await group.runtime.sleep(10_000);
+        const names = Array.from({ length: 8 }, (_, i) => `db-${i}`);
+        for (const name of names) await host.register({ name });
+        const watches = names.flatMap((name) => watchers.map((node) => recordWatch(group, node, name)));
+        await group.runtime.sleep(5_000);
+        const countFound = () => watches.filter((seen) => seen.at(-1)?.contact).length;
+        expect(countFound()).to.equal(watches.length);
+        if (end === 'a kill') group.kill(host);
+        else for (const name of names) await host.unregister({ name });
+        await group.runtime.sleep(10_000);
+        expect(countFound()).to.equal(0);
+      }));
 });
