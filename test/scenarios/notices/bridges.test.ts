@@ -126,6 +126,27 @@ describe('beside two gateways, the watches of names of their own network', () =>
   );
 });
 
+describe('gateways that watch the same name', () => {
+  it('come to rest after a change, even if a search is quicker than a notice', () =>
+    new SimulatedGroup(1, { k: K }, { latencyMs: 0.2 }).run(async (group) => {
+      await group.startMany(5);
+      const sites = ['north', 'south', 'west', 'east'];
+      for (const site of sites) await startSide(group, 'gateway', site);
+      await group.runtime.sleep(20_000);
+      await group.get('node-3').register({ name, data: 1 });
+      const readers = new Readers(
+        group,
+        sites.map((site) => group.get(`${site}-gateway-0`)),
+        'watch',
+      );
+      await readers.getSoon(1);
+      await group.get('node-3').register({ name, data: 2 });
+      await readers.getSoon(2);
+      await group.runtime.sleep(4_000);
+      expect((await sentDuring(group, () => group.runtime.sleep(2_000))).filter(isSearch)).to.have.length(0);
+    }));
+});
+
 describe('more watches than a bridge searches for at once', () => {
   for (const data of [1, undefined])
     it(

@@ -2,8 +2,10 @@
 
 import { expect } from 'chai';
 import { byRank } from '../../../arbiters/vector-clock.ts';
+import type { Contact } from '../../../src/index.ts';
+import { recordWatch } from '../../support/record-watch.ts';
 import { SimulatedGroup } from '../../support/simulated-group.ts';
-import { inGroup, isNotice, isSearch, name, Readers, sentDuring } from './readers.ts';
+import { inGroup, isNotice, isSearch, K, name, Readers, sentDuring } from './readers.ts';
 
 const BY_RANK = byRank(({ data }) => Number(data));
 
@@ -207,6 +209,42 @@ describe('a find and a watch of a silent host', () => {
       const sent = await sentDuring(group, () => finds.keepGetting(1, 10_000));
       await watch.get(undefined);
       expect(sent.filter((one) => isSearch(one) && one.from === page)).to.have.length(0);
+    }),
+  );
+});
+
+describe('watches rest', () => {
+  it(
+    'while a restarted host has registered only some of its names, and see the others as they come',
+    inGroup(async ({ group, others: [watcher], sleep }) => {
+      const first = await group.start('host', ['node-0']);
+      const [contact] = await Promise.all([name, 'other'].map((name) => first.register({ name, data: 1 })));
+      const readers = new Readers(group, [watcher], 'watch');
+      recordWatch(group, watcher, 'other');
+      await readers.getSoon(1);
+      group.kill(first);
+      await readers.getSoon(undefined);
+      const second = await group.start('host', ['node-0']);
+      await second.register({ name: 'other', data: 1 });
+      await readers.getSoon(undefined);
+      expect((await sentDuring(group, () => sleep(4_000))).filter(isSearch)).to.have.length(0);
+      await second.register(contact as Contact);
+      await readers.getSoon(1);
+    }),
+  );
+
+  it(
+    'between the checks of a host that answers too late, and see it again when it is quick',
+    inGroup(async ({ group, others: [host, watcher], sleep }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, [watcher], 'watch');
+      await readers.getSoon(1);
+      const repair = group.slowDown(host, 1_300);
+      await sleep(10_000);
+      expect((await sentDuring(group, () => sleep(10_000))).filter(isSearch).length).to.be.at.most(10 * K);
+      repair();
+      await sleep(4_000);
+      await readers.getSoon(1);
     }),
   );
 });

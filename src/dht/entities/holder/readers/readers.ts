@@ -56,6 +56,7 @@ export class Readers {
     deps.hostChecks.doubts.onChange = (host) => {
       for (const entry of this.#grants.entriesOfHost(host)) this.#grants.end(entry);
     };
+    deps.hostChecks.doubts.onRegisteredAgain = (id) => this.#end(id);
   }
 
   get bytes(): Pick<Grants, 'bytesOfFinds' | 'bytesOfWatches'> {
@@ -86,7 +87,7 @@ export class Readers {
   /** Records that the reader uses the ids. Returns those for which it has no grant. */
   renew(source: Source, { ids, isWatched }: Renewal): readonly ContactId[] {
     const reader = this.#readerOf(source);
-    return ids.filter((id) => {
+    return [...new Set(ids)].filter((id) => {
       this.endIfChanged(id);
       const entry = this.#grants.entryOf(id);
       const grant = entry && this.#grants.grantOf(entry, reader);
@@ -105,16 +106,15 @@ export class Readers {
     if (entry !== undefined && !isSameState(entry.state, state ?? this.#stateOf(id))) this.#grants.end(entry);
   }
 
-  /** This node's own result for the id has ended, and with it what it has found for others. */
-  passOn(id: ContactId): void {
-    const entry = this.#grants.entryOf(id);
-    if (entry !== undefined) this.#grants.end(entry, ({ lease }) => lease !== undefined);
+  /** A result has ended that this node has found for others. */
+  passOn(ended: Lease): void {
+    const entry = this.#grants.entryOf(ended.id);
+    if (entry !== undefined) this.#grants.end(entry, ({ lease }) => lease === ended);
   }
 
   /** Somebody may have missed this node's id. And hosts may now announce to it, instead of us. */
   onNodeAdded(id: ContactId): void {
-    const entry = this.#grants.entryOf(id);
-    if (entry !== undefined) this.#grants.end(entry);
+    this.#end(id);
     if (!this.#isJoinPending && this.#grants.bytesOfFinds + this.#grants.bytesOfWatches > 0)
       void this.#endIfNoHolder();
   }
@@ -131,6 +131,11 @@ export class Readers {
 
   get #now(): number {
     return this.#deps.options.runtime.now();
+  }
+
+  #end(id: ContactId): void {
+    const entry = this.#grants.entryOf(id);
+    if (entry !== undefined) this.#grants.end(entry);
   }
 
   #readerOf(source: Source): Reader {
