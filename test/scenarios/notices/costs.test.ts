@@ -95,7 +95,7 @@ describe('the checks of a host', () => {
   /** Only the page uses the name, so one holder checks. */
   for (const [use, least, most] of [
     ['a sole host', 9, 14],
-    ['a host with a backup', 12, 17],
+    ['a host with a backup', 12, 19],
   ] as const)
     it(
       `come ${least} to ${most} times in two minutes for ${use}`,

@@ -88,9 +88,9 @@ describe('the readers of a host that has gone', () => {
     inGroup(async ({ group, holders, others: [host, other], page }) => {
       await host.register({ name, data: 1 });
       const readers = new Readers(group, [holders[1], other, page]);
-      await readers.keepGetting(1, 1_000);
+      await readers.keepGetting(1, 40_000);
       await group.take(host).close({ withdraw: false });
-      await readers.keepGetting(1, 5_000);
+      await readers.keepGetting(1, 15_000);
       const restarted = await group.start(group.nameOf(host), [group.nameOf(other)]);
       await restarted.register({ name, data: 2 });
       await readers.getSoon(2);

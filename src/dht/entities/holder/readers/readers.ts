@@ -1,4 +1,4 @@
-// The holder's side of notices; `find/leases.ts` has the design. A holder remembers whom it has answered about an id: that is a
+// The holder's side of notices; `find/leases.ts` has the design. A holder remembers the readers that have asked about an id: that is a
 // grant. When the id's state changes, or one of its hosts comes into doubt, it tells each of these readers once, and forgets them.
 //
 // Invariant: a response causes at most one notice, and an id that nobody uses causes no check.
@@ -10,7 +10,7 @@ import type { ContactId } from '../../../../base/id/contact-id.ts';
 import { keyOfId } from '../../../../base/id/key.ts';
 import { limits } from '../../../../base/limits.ts';
 import { LEASE_ENDED } from '../../../../base/wire/layout.ts';
-import type { Renewal } from '../../../../base/wire/messages.ts';
+import type { Freshness, Renewal } from '../../../../base/wire/messages.ts';
 import type { Extensions } from '../../../../net/extensions.ts';
 import type { Session } from '../../../../net/session/session.ts';
 import { times } from '../../../times.ts';
@@ -82,6 +82,18 @@ export class Readers {
     if (!lease.isCovered && use.isWatched) return lease.hasEnded ? LEASE_ENDED : undefined;
     const grant = this.#add(lease.id, this.#stateOf(lease.id), this.#readerOf(session), use, lease);
     return lease.hasEnded ? LEASE_ENDED : grant?.renewMs;
+  }
+
+  /**
+   * For an id in use that has a backup, accepts only a recent confirmation. Another holder may have found the primary silent, and
+   * the reader would otherwise wait for each holder's check in turn. A sole host is exempt, so that its restart causes no miss.
+   */
+  freshnessFor(id: ContactId, freshness: Freshness): Freshness {
+    const { contacts } = this.#deps;
+    if (freshness.maxAgeMs > limits.cacheMs) return freshness;
+    const copies = contacts.copiesOf(id);
+    if (copies.length < 2 || copies.some((copy) => contacts.values.mayBeSet(copy))) return freshness;
+    return { ...freshness, maxAgeMs: Math.min(freshness.maxAgeMs, times.checkRoundMs) };
   }
 
   /** Records that the reader uses the ids. Returns those for which it has no grant. */
