@@ -98,6 +98,31 @@ describe('the readers of a host that has gone', () => {
   );
 
   it(
+    'still get a host that has closed without a withdrawal, beside the copy of a killed predecessor',
+    inGroup(async ({ group, holders, others: [host, other, predecessor], page }) => {
+      await predecessor.register({ name, data: 1 });
+      group.kill(predecessor);
+      await host.register({ name, data: 2 });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.keepGetting(2, 70_000);
+      await group.take(host).close({ withdraw: false });
+      await readers.keepGetting(2, 25_000);
+    }, BY_RANK),
+  );
+
+  it(
+    'still get a primary that has closed without a withdrawal together with its backup',
+    inGroup(async ({ group, holders, others: [primary, other, backup], page }) => {
+      await backup.register({ name, data: 1 });
+      await primary.register({ name, data: 2 });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.keepGetting(2, 40_000);
+      await Promise.all([primary, backup].map((host) => group.take(host).close({ withdraw: false })));
+      await readers.keepGetting(2, 25_000);
+    }, BY_RANK),
+  );
+
+  it(
     'get its next process within a second, after they have missed the killed one',
     inGroup(async ({ group, holders, others: [host, other], page }) => {
       await host.register({ name, data: 1 });

@@ -14,6 +14,7 @@ import type { Freshness, Renewal } from '../../../../base/wire/messages.ts';
 import type { Extensions } from '../../../../net/extensions.ts';
 import type { Session } from '../../../../net/session/session.ts';
 import { times } from '../../../times.ts';
+import { isHostCopy } from '../../contacts/copy.ts';
 import type { NodeDeps } from '../../deps.ts';
 import { type Lease, OWN_REPLICAS, type Source } from '../../find/lease.ts';
 import type { Leases } from '../../find/leases.ts';
@@ -86,13 +87,14 @@ export class Readers {
 
   /**
    * For an id in use that has a backup, accepts only a recent confirmation. Another holder may have found the primary silent, and
-   * the reader would otherwise wait for each holder's check in turn. A sole host is exempt, so that its restart causes no miss.
+   * the reader would otherwise wait for each holder's check in turn. A host that restarts would fail such a check, so its ids are exempt.
    */
   freshnessFor(id: ContactId, freshness: Freshness): Freshness {
-    const { contacts } = this.#deps;
+    const { contacts, hostChecks } = this.#deps;
     if (freshness.maxAgeMs > limits.cacheMs) return freshness;
     const copies = contacts.copiesOf(id);
     if (copies.length < 2 || copies.some((copy) => contacts.values.mayBeSet(copy))) return freshness;
+    if (copies.some((copy) => isHostCopy(copy) && hostChecks.doubts.isExpectedBack(copy))) return freshness;
     return { ...freshness, maxAgeMs: Math.min(freshness.maxAgeMs, times.checkRoundMs) };
   }
 
