@@ -17,7 +17,7 @@ import {
   type View,
 } from './model.ts';
 import type { FindScene, Reading, Registration } from './scene.ts';
-import { noticeMsOf, searchMsOf, signOfEnd } from './soundness.ts';
+import { isExpectedBack, noticeMsOf, searchMsOf, signOfEnd } from './soundness.ts';
 import type { Machine } from './timeline.ts';
 
 export interface Asked {
@@ -73,8 +73,11 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
         at < from - GIVING_UP_MS &&
         values.every((value) => found.includes(value));
       const refuses = !host.isClientOnly && scene.network.closedPorts === 'refused';
-      return isCalm ? refuses || scene.sightings.some(wasAsked) : refuses && timeline.hasOnlyOneStart(from);
+      return isCalm
+        ? refuses || scene.sightings.some(wasAsked)
+        : refuses && timeline.hasOnlyOne('start', from);
     },
+    isExpectedBack: () => false,
     // Holders share a transport with the host. Only a rival host can name a contact that it cannot dial.
     isTrusted: ({ host }) =>
       !timeline.canDial(finder, host) &&
@@ -205,6 +208,7 @@ export async function find(
 ): Promise<Contact | undefined> {
   const from = scene.now;
   const call = `find ${name} ${JSON.stringify(asked)}`;
+  if (Object.keys(asked).length > 0) finder.insistedAt = from;
   let contact: Contact | undefined;
   try {
     contact = await finder.node.find({ name }, asked);
@@ -213,7 +217,10 @@ export async function find(
     return undefined;
   }
   if (finder.stoppedAt <= scene.now) return contact;
-  const view = viewOf(scene, finder, name, from, asked);
+  const view = {
+    ...viewOf(scene, finder, name, from, asked),
+    isExpectedBack: (entry: Entry<Machine>) => isExpectedBack(scene, finder, entry, from),
+  };
   compare(scene, finder, call, scene.entriesOf(name), view, contact, withNotices(scene, finder, name, view));
   if (contact === undefined) return undefined;
   const last = scene.readings.findLast((one) => one.machine === finder && one.name === name && one.at < from);

@@ -31,6 +31,7 @@ function allowed(rule: Rule, entries: Entry[], view: Partial<View> = {}) {
     reaches: (host) => entries.some((one) => one.host === host && one.endedAt === Infinity),
     isGivenUp: () => false,
     isDenied: () => false,
+    isExpectedBack: () => false,
     isTrusted: () => false,
     isHandedOver: () => true,
     hasSurvived: () => true,
@@ -52,6 +53,12 @@ describe('the model of finds', () => {
       'ended contact',
       'miss of a living id',
     ]);
+  });
+
+  it('allows no miss while a host is expected back', () => {
+    const entries = [entry(1, 1, { endedAt: NOW - 10_000 })];
+    expect(allowed('greatest', entries).canMiss).to.equal(true);
+    expect(allowed('greatest', entries, { isExpectedBack: () => true }).canMiss).to.equal(false);
   });
 
   it('lets a find be behind by its maxAgeMs', () => {

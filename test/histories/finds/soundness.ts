@@ -19,6 +19,7 @@ const ROUND_TRIPS = 10;
 const SILENT_NODE_MS = 3_000;
 /** How long the cluster may list a killed member: one whose port refuses connections, and any other. */
 const LISTED_MS = { proof: 3_000, 'hang-up': 9_000 };
+const RESTART_MARGIN_MS = 5_000;
 const TRANSPORTS = ['tcp', 'ws'];
 
 /** The time within which a change of the name reaches the reader. It is `Infinity` unless links and holders are sound. */
@@ -55,6 +56,23 @@ export function signOfEnd(
   if (host.isClientOnly) return undefined;
   const sign = scene.network.closedPorts === 'refused' ? 'proof' : 'hang-up';
   return scene.isMember(host) && from < host.stoppedAt + LISTED_MS[sign] + NOTICE_MS ? undefined : sign;
+}
+
+/** Whether a find with default options must still return a host that has closed without a withdrawal. */
+export function isExpectedBack(
+  scene: FindScene,
+  { insistedAt = -Infinity }: Machine,
+  { host, sureAt, endingAt, ttlMs, isClaim, isAcknowledged }: Entry<Machine>,
+  from: number,
+): boolean {
+  const { timeline, history, kit, now } = scene;
+  const { stoppedAt, hasLeftCopies } = host;
+  if (!hasLeftCopies || endingAt !== stoppedAt || sureAt > stoppedAt || !isAcknowledged || isClaim)
+    return false;
+  // The list decides about a member, a bridge has its own cache, and another signed version may bar this one.
+  if (history.members || history.isMixed || kit.rule === 'signed') return false;
+  const isInTime = now < stoppedAt + Math.min(ttlMs, MAX_AGE_MS) - RESTART_MARGIN_MS;
+  return isInTime && insistedAt < stoppedAt - MAX_AGE_MS && timeline.hasOnlyOne('stop', from);
 }
 
 /** The nodes that a change may pass. Any listening node may be the relay of a client-only host. */

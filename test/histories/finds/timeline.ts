@@ -44,6 +44,8 @@ export interface Machine extends Place {
   wasKilled?: boolean;
   /** It has closed with `withdraw: false`. */
   hasLeftCopies?: boolean;
+  /** When it last made a find with options, or reported a contact as unreachable. The result of that may be in its cache. */
+  insistedAt?: number;
 }
 
 /** `links`: a fault of links begins or ends. `upheaval`: any other fault beyond the start or the stop of one node. */
@@ -211,10 +213,10 @@ export class Timeline {
     );
   }
 
-  /** Whether it would be calm, if one process had not started. */
-  hasOnlyOneStart(from: number): boolean {
+  /** Whether it would be calm, if one process had not started, or had not stopped. */
+  hasOnlyOne(type: 'start' | 'stop', from: number): boolean {
     const [only, another] = this.#disturbances.filter(({ at }) => at > from - SETTLE_MS);
-    return only?.type === 'start' && another === undefined && this.#cuts.size === 0 && this.#isWhole(this.up);
+    return only?.type === type && another === undefined && this.#cuts.size === 0 && this.#isWhole(this.up);
   }
 
   /** Whether the only fault since 60 s before `from` is that one other node of many, no bridge, is cut off. */
