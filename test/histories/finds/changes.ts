@@ -6,7 +6,7 @@ import { checkKept, find } from './checks.ts';
 import { watch } from './claims.ts';
 import { type Fault, names } from './history.ts';
 import { type Action, end, HOUR_MS, hostsOf, quietestName, registering } from './operations.ts';
-import type { FindScene } from './scene.ts';
+import type { FindScene, Registration } from './scene.ts';
 import { type Machine, type Place, SETTLE_MS } from './timeline.ts';
 
 const MAX_NODES = 64;
@@ -101,6 +101,24 @@ export const changes: Record<Fault, Action> = {
     for (const other of names) if (other !== name) void registering(scene, choose, other)(next);
     await scene.sleep(1_000);
     for (let i = 0; i < 3; i++) await Promise.all([findAnywhere(), scene.sleep(2_000)]);
+  },
+
+  /** In a calm network, a host closes without withdrawals, while two nodes keep finding one of its names. */
+  async 'close while in use'(scene, choose) {
+    const { timeline } = scene;
+    const isLasting = ({ host, entry }: Registration) => entry.ttlMs >= HOUR_MS && !timeline.isSeed(host);
+    const { host, name = '' } = choose([...scene.registrations].filter(isLasting)) ?? {};
+    if (host === undefined) return;
+    const others = timeline.running.filter((one) => one !== host);
+    const readers = some(choose, others, 2);
+    const readFor = async (ms: number) => {
+      for (const until = scene.now + ms; scene.now < until; await scene.sleep(2_000))
+        for (const one of readers.filter((reader) => timeline.running.includes(reader)))
+          void scene.call(one, `find ${name}`, () => find(scene, one, name, {}));
+    };
+    await readFor(SETTLE_MS + choose([2_000, 12_000, 22_000]));
+    await stop(scene, host, 'closes without withdrawals');
+    await readFor(24_000);
   },
 
   /** Hosts add to a set. Then its hosts restart in turn at their addresses, and add nothing or something new. */

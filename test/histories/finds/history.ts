@@ -29,6 +29,7 @@ export type DirectoryOperation = 'claim' | 'watch';
 export type Fault =
   | keyof typeof changes
   | 'late successor'
+  | 'close while in use'
   | 'restart writers'
   | 'add while apart'
   | 'add without holders'
@@ -98,7 +99,8 @@ export function historyOf(seed: number): FindHistory {
   const steps = [...history.steps];
   if (history.arbiter === 'vector-clock' && history.nodes <= 25)
     steps.push(stepOf(999, 'return after expiry'));
-  else steps.push(stepOf(998, 'late successor'));
+  else
+    steps.push(stepOf(998, 'late successor'), ...(seed % 3 === 1 ? [stepOf(997, 'close while in use')] : []));
   return { ...history, steps };
 }
 

@@ -62,13 +62,12 @@ export function signOfEnd(
 export function isExpectedBack(
   scene: FindScene,
   { insistedAt = -Infinity }: Machine,
-  { host, sureAt, endingAt, ttlMs, isClaim, isAcknowledged }: Entry<Machine>,
+  { host, sureAt, endingAt, ttlMs, isClaim }: Entry<Machine>,
   from: number,
 ): boolean {
   const { timeline, history, kit, now } = scene;
   const { stoppedAt, hasLeftCopies } = host;
-  if (!hasLeftCopies || endingAt !== stoppedAt || sureAt > stoppedAt || !isAcknowledged || isClaim)
-    return false;
+  if (!hasLeftCopies || endingAt !== stoppedAt || sureAt > stoppedAt || isClaim) return false;
   // The list decides about a member, a bridge has its own cache, and another signed version may bar this one.
   if (history.members || history.isMixed || kit.rule === 'signed') return false;
   const isInTime = now < stoppedAt + Math.min(ttlMs, MAX_AGE_MS) - RESTART_MARGIN_MS;
