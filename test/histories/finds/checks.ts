@@ -17,7 +17,7 @@ import {
   type View,
 } from './model.ts';
 import type { FindScene, Reading, Registration } from './scene.ts';
-import { isExpectedBack, noticeMsOf, searchMsOf, signOfEnd } from './soundness.ts';
+import { isExpectedBack, isSeenToRefuse, noticeMsOf, searchMsOf, signOfEnd } from './soundness.ts';
 import type { Machine } from './timeline.ts';
 
 export interface Asked {
@@ -68,6 +68,7 @@ function viewOf(scene: FindScene, finder: Machine, name: string, from: number, a
       ),
     isGivenUp: ({ host, values }) => {
       if (!host.hasEnded) return false;
+      if (isSeenToRefuse(scene, finder, host, from)) return true;
       const wasAsked = ({ values: found, at }: (typeof scene.sightings)[number]) =>
         timeline.wasCalm(at, from) &&
         at < from - GIVING_UP_MS &&

@@ -11,7 +11,7 @@
 
 import { type Entry, MAX_AGE_MS, NOTICE_MS, type View } from './model.ts';
 import type { FindScene } from './scene.ts';
-import { type Machine, SETTLE_MS } from './timeline.ts';
+import { type LinkFault, type Machine, SETTLE_MS } from './timeline.ts';
 
 /** A change may take a lookup, dials with their handshakes, an announce, a notice, and the search of a bridge. */
 const ROUND_TRIPS = 10;
@@ -56,6 +56,21 @@ export function signOfEnd(
   if (host.isClientOnly) return undefined;
   const sign = scene.network.closedPorts === 'refused' ? 'proof' : 'hang-up';
   return scene.isMember(host) && from < host.stoppedAt + LISTED_MS[sign] + NOTICE_MS ? undefined : sign;
+}
+
+/**
+ * Whether each holder that responds must see the port of the ended host refuse. Pauses of other nodes do not hide that, even if no
+ * living host of the name responds.
+ */
+export function isSeenToRefuse(scene: FindScene, reader: Machine, host: Machine, from: number): boolean {
+  const { timeline, history, network } = scene;
+  if (host.isClientOnly || network.closedPorts !== 'refused' || history.isMixed || history.members)
+    return false;
+  const isReused = timeline.machines.some(
+    (one) => one.address === host.address && one.stoppedAt > host.stoppedAt,
+  );
+  const isHarmless = ({ isPause, group }: LinkFault) => isPause && !group?.includes(reader.address);
+  return host.stoppedAt < from - SETTLE_MS && !isReused && timeline.linkFaults(from).every(isHarmless);
 }
 
 /** Whether a find with default options must still return a host that has closed without a withdrawal. */

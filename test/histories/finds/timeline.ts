@@ -58,6 +58,7 @@ export interface LinkFault {
   readonly group: readonly string[] | undefined;
   /** What it adds to a round trip. That is `Infinity` unless it only delays. */
   readonly roundTripMs: number;
+  readonly isPause?: boolean;
 }
 
 export class Timeline {
@@ -182,7 +183,7 @@ export class Timeline {
   }
 
   pause({ address }: Machine): () => void {
-    return this.#fault([address], this.#scene.pause(address));
+    return this.#fault([address], this.#scene.pause(address), Infinity, true);
   }
 
   lose(share: number): () => void {
@@ -362,8 +363,13 @@ export class Timeline {
     return hasSettled && this.#cuts.size === 0 && !this.#history.isMixed && listening.length >= 3;
   }
 
-  #fault(group: readonly string[] | undefined, repair: () => void, roundTripMs = Infinity): () => void {
-    const cut = { group, roundTripMs };
+  #fault(
+    group: readonly string[] | undefined,
+    repair: () => void,
+    roundTripMs = Infinity,
+    isPause = false,
+  ): () => void {
+    const cut = { group, roundTripMs, isPause };
     const from = this.now;
     this.#cuts.add(cut);
     this.disturb('links');
