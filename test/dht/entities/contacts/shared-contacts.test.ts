@@ -102,14 +102,10 @@ describe('Contacts, with a set that has leases', () => {
       expect(node.answer).to.equal('g');
     });
 
-    it('ends the parts of a node that another has replaced at its address', () => {
+    it('replaces the part of a node by that of its successor at the address', () => {
       const node = new Node();
-      const successor = encodedOf('successor', { transport: grace.contact.transport });
-      for (const host of [ada, grace]) node.announce(host, [host.id]);
-      node.contacts.replicas.removeEndedWith(ada);
-      expect(node.answer).to.equal(grace.id);
-      node.announce(successor, ['s']);
-      node.contacts.replicas.removeEndedWith(grace);
+      node.announce(grace, [grace.id]);
+      node.announce(encodedOf('successor', { transport: grace.contact.transport }), ['s']);
       expect(node.answer).to.equal('s');
     });
 
