@@ -1,13 +1,15 @@
 // What readers get when a host loses its links, its power or its voice. Only a refused port is proof of its end.
 
 import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.ts';
 import { byRank } from '../../../arbiters/vector-clock.ts';
 import type { Contact } from '../../../src/index.ts';
 import { recordWatch } from '../../support/record-watch.ts';
-import { SimulatedGroup } from '../../support/simulated-group.ts';
+import { ID_OF_KEY, SimulatedGroup } from '../../support/simulated-group.ts';
 import { inGroup, isNotice, isSearch, K, name, Readers, sentDuring } from './readers.ts';
 
 const BY_RANK = byRank(({ data }) => Number(data));
+const WITH_LEASES = gSet({ path: 'workers', leases: true });
 
 describe('the readers of a running host', () => {
   it('never miss a client-only host whose proxy hangs up on all its relays again and again', () =>
@@ -25,6 +27,20 @@ describe('the readers of a running host', () => {
         await watcher.get(1);
       }
     }));
+
+  it(
+    'see no gap in a watch of a client-only host that reconnects at once',
+    inGroup(async ({ group, holders, others, page, sleep }) => {
+      await page.register({ name, data: 1 });
+      const watches = [holders[0], others[0]].map((node) => recordWatch(group, node, name));
+      for (let i = 0; i < 5; i++) {
+        await sleep(60_000);
+        group.breakLinks(page);
+      }
+      await sleep(5_000);
+      expect(watches.flat().filter(({ contact }) => contact === undefined)).to.deep.equal([]);
+    }),
+  );
 
   for (const listen of [true, false]) {
     const kind = listen ? 'listening' : 'client-only';
@@ -81,6 +97,48 @@ describe('the readers of a host that has gone', () => {
       group.kill(page);
       await readers.getSoon(1);
     }, BY_RANK),
+  );
+
+  it(
+    'do not get it again while its backup is paused',
+    inGroup(async ({ group, holders, others: [primary, other, backup], page }) => {
+      await backup.register({ name, data: 1 });
+      await primary.register({ name, data: 2 });
+      const readers = new Readers(group, [holders[1], other, page]);
+      group.kill(primary);
+      await readers.getSoon(1);
+      await readers.keepGetting(1, 20_000);
+      group.pause(backup);
+      await readers.keepGetting(1, 20_000);
+    }, BY_RANK),
+  );
+
+  it(
+    'keep its part of a set with leases until its next process registers one, if it has not withdrawn it',
+    inGroup(async ({ group, holders, others: [host, other], page }) => {
+      await host.register({ name, data: { workers: ['old'] } });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.keepGetting({ workers: ['old'] }, 5_000);
+      await group.take(host).close({ withdraw: false });
+      const restarted = await group.start(group.nameOf(host), [group.nameOf(other)], ID_OF_KEY);
+      await readers.keepGetting({ workers: ['old'] }, 8_000);
+      await restarted.register({ name, data: { workers: ['new'] } });
+      await readers.getSoon({ workers: ['new'] });
+    }, WITH_LEASES),
+  );
+
+  it(
+    'lose its part of a set with leases when a new process takes the address of a machine without power',
+    inGroup(async ({ group, holders, others: [host, other, stayer], page, sleep }) => {
+      await host.register({ name, data: { workers: ['old'] } });
+      await stayer.register({ name, data: { workers: ['stayer'] } });
+      const readers = new Readers(group, [holders[1], other, page]);
+      await readers.get({ workers: ['old', 'stayer'] });
+      group.kill(host, { silent: true });
+      await group.start(group.nameOf(host), [group.nameOf(other)], ID_OF_KEY);
+      await sleep(3_000);
+      await readers.get({ workers: ['stayer'] });
+    }, WITH_LEASES),
   );
 
   it(

@@ -39,7 +39,7 @@ interface Relay {
   reconnectedAt: number;
 }
 
-/** The minimum time between two checks of the relays. */
+/** The minimum time between two checks of the relays that have the same cause. */
 const MIN_CHECK_GAP_MS = 1_000;
 /** The usual minimum time between announces of new relay addresses. It limits the cost of a flapping relay. */
 const MIN_PUBLISH_GAP_MS = limits.relayKeepAliveMs / 2;
@@ -71,6 +71,8 @@ export class Relays {
   /** Set while a registration waits for the first relays. */
   #firstRelays: PromiseWithResolvers<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
+  /** The time of the last check that an event has brought forward. A routine check delays no such one. */
+  #hurriedAt = Number.NEGATIVE_INFINITY;
   #publishedAt = Number.NEGATIVE_INFINITY;
   #alarm: Alarm | undefined;
   #nextCheckAt = Number.POSITIVE_INFINITY;
@@ -340,8 +342,10 @@ export class Relays {
   }
 
   #checkSoon(): void {
-    if (this.#runningCheck === undefined)
-      this.#scheduleCheck(Math.max(this.#deps.now(), this.#checkedAt + MIN_CHECK_GAP_MS));
+    const time = Math.max(this.#deps.now(), this.#hurriedAt + MIN_CHECK_GAP_MS);
+    if (this.#runningCheck !== undefined || time >= this.#nextCheckAt) return;
+    this.#hurriedAt = time;
+    this.#scheduleCheck(time);
   }
 
   /** Schedules a check of the relays, unless an earlier one is already scheduled. */
