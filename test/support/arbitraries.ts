@@ -115,7 +115,11 @@ const copy = fc.record(
 const stamped = fc
   .tuple(encodedContact, maybe(stamp), maybe(leaseMs))
   .map(([each, at, ms]) => Object.assign(each, { stamp: at, leaseMs: ms }));
-const handedOver = fc.record({ contact: encodedContact, ttlSeconds: requestId, origin: fc.record(origin) });
+const silentMs = fc.integer({ min: 1, max: 0xffff }).map((seconds) => 1_000 * seconds);
+const handedOver = fc.record(
+  { contact: encodedContact, ttlSeconds: requestId, origin: fc.record(origin), silentMs },
+  { requiredKeys: ['contact', 'ttlSeconds', 'origin'] },
+);
 const u32 = fc.nat(2 ** 32 - 1);
 const u48 = fc.oneof(fc.constant(0), stamp);
 const token = fc
@@ -234,6 +238,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       same: fc.record({ place: fc.nat(255), ttlSeconds: u32, isConflict: fc.boolean() }),
       unsure: fc.constantFrom(...UNSURE),
       hasMore: flag,
+      isCalm: flag,
       withdrewAll: flag,
       renewMs: u32,
     },
