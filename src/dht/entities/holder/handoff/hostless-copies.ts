@@ -1,7 +1,7 @@
 // Takes the handed-off copies that no host can confirm. Their sender needs the same right as a host that announces them.
 //
 // A grow-only set is stored at once. The merge of an entity must not outlast that entity's hosts, so it waits until one of
-// them has confirmed its own copy.
+// them has confirmed its own copy. The withdrawal of a signed name proves itself, and keeps the name for its key.
 
 import { Refusal } from '../../../../base/errors.ts';
 import type { ContactId } from '../../../../base/id/contact-id.ts';
@@ -12,6 +12,7 @@ import type { HandedOver } from '../../../../base/wire/messages.ts';
 import { times } from '../../../times.ts';
 import { asConfirmed, asMerge, type Copy, NO_STAMP, unconfirmedCopy } from '../../contacts/copy.ts';
 import type { NodeDeps } from '../../deps.ts';
+import { isWithdrawal } from './handoff-frames.ts';
 
 export type HostlessCopiesDeps = Pick<NodeDeps, 'options' | 'arbitration' | 'contacts'>;
 
@@ -23,7 +24,9 @@ export class HostlessCopies {
     this.#deps = deps;
   }
 
-  isHostless({ contact, origin }: HandedOver): boolean {
+  isHostless(copy: HandedOver): boolean {
+    if (isWithdrawal(copy)) return true;
+    const { contact, origin } = copy;
     const { arbitration, contacts } = this.#deps;
     if (!arbitration.mayMerge(contact.id) || contact.parse() instanceof Refusal) return false;
     if (contacts.sets.isPart(contact)) return true;
@@ -34,8 +37,13 @@ export class HostlessCopies {
   }
 
   /** Returns whether a set has grown. */
-  take({ contact, ttlSeconds }: HandedOver, from: EncodedContact | undefined): boolean {
+  take(copy: HandedOver, from: EncodedContact | undefined): boolean {
     const { contacts, options } = this.#deps;
+    const { contact, ttlSeconds, silentMs } = copy;
+    if (isWithdrawal(copy)) {
+      contacts.takeSignedWithdrawal(contact, from, silentMs);
+      return false;
+    }
     if (contacts.screening.refusalOf(contact, { from, isAnnounced: true }) !== undefined) return false;
     const now = options.runtime.now();
     const expiresAt = now + Math.min(1_000 * ttlSeconds, limits.registrationMs);
