@@ -130,7 +130,11 @@ async function keepFinding(
       if (code === 'ERR_CLOSED') isOpen = false;
       else onResult(null);
     });
-  while (isOpen) await Promise.all([...names.map(find), runtime.sleep(1_000)]);
+  while (isOpen) {
+    const nextAt = runtime.now() + 1_000;
+    await Promise.all(names.map(find));
+    if (isOpen) await runtime.sleep(Math.max(0, nextAt - runtime.now()));
+  }
 }
 
 async function framesAMinute(build: Build, seed: number, { listen, minutes }: Setting, begin: Begin) {
