@@ -99,6 +99,49 @@ describe('the readers of a host that has gone', () => {
     }, BY_RANK),
   );
 
+  for (const pausedMs of [4_000, 8_000, 12_000, 16_000, 20_000])
+    it(`miss it soon if it is killed after a pause of ${pausedMs / 1_000} s`, () =>
+      new SimulatedGroup(1, ID_OF_KEY, { latencyMs: 2 }).run(async (group) => {
+        await group.startMany(5);
+        const host = group.get('node-3');
+        const page = await group.start('page', ['node-0'], { listen: false });
+        await host.register({ name, data: 1 });
+        const readers = new Readers(group, [group.get('node-4'), page]);
+        await readers.use(2_000);
+        group.pause(host);
+        await readers.use(pausedMs);
+        group.kill(host);
+        await readers.use(1_500);
+        await readers.get(undefined);
+      }));
+
+  it('do not get it again when another node takes its address, and is paused', () =>
+    new SimulatedGroup(1, ID_OF_KEY).run(async (group) => {
+      await group.startMany(4);
+      await group.get('node-3').register({ name, data: 1 });
+      const readers = new Readers(group, group.all.slice(0, 3));
+      group.kill('node-3');
+      await readers.getSoon(undefined);
+      const successor = await group.start('node-3', ['node-0']);
+      await successor.register({ name: 'other' });
+      await group.runtime.sleep(1_500);
+      group.pause(successor);
+      await readers.keepGetting(undefined, 20_000);
+    }));
+
+  it(
+    'do not get its part of a set with leases again while only some holders have a new part',
+    inGroup(async ({ group, holders, others: [gone, next, other], page, sleep }) => {
+      await gone.register({ name, data: { workers: ['gone'] } });
+      group.kill(gone);
+      await sleep(1_000);
+      group.cutOff(next, { from: holders.slice(1) });
+      next.register({ name, data: { workers: ['next'] } }).catch(() => {});
+      await sleep(3_000);
+      await new Readers(group, [other, page]).get({ workers: ['next'] });
+    }, WITH_LEASES),
+  );
+
   it(
     'do not get it again while its backup is paused',
     inGroup(async ({ group, holders, others: [primary, other, backup], page }) => {
