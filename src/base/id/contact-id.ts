@@ -107,7 +107,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** Whether the value is a Uint8Array of any realm. Some test runners give each file its own realm. */
 function isBytes(value: unknown): value is Uint8Array {
-  return ArrayBuffer.isView(value) && Object.prototype.toString.call(value) === '[object Uint8Array]';
+  return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === 'Uint8Array';
 }
 
 function checkBytes(bytes: Uint8Array): ContactId | Refusal {

@@ -65,7 +65,16 @@ export function addressKey(address: TransportInfo): string {
 
 /** Whether two contacts have the same set of addresses. */
 export function haveSameAddresses(a: EncodedContact, b: EncodedContact): boolean {
-  return a === b || placeOf(a) === placeOf(b);
+  if (a === b) return true;
+  const [one, other] = [a.addresses, b.addresses];
+  // Each find compares a new contact with this node's, and a key would cost it 2 % (bench: `fresh`).
+  if (one.length === 1 && other.length === 1 && areApart(one[0] as TransportInfo, other[0] as TransportInfo))
+    return false;
+  return placeOf(a) === placeOf(b);
+}
+
+function areApart({ host, port }: TransportInfo, other: TransportInfo): boolean {
+  return (typeof host === 'string' && host !== other.host) || (Number.isInteger(port) && port !== other.port);
 }
 
 const TRANSPORT = '"transport":';

@@ -75,6 +75,7 @@ export class Lapses {
   }
 
   has(id: ContactId): boolean {
+    if (!this.#deps.contacts.registrations.has(id)) return false;
     this.#scan();
     return this.#lapsed.has(id);
   }
