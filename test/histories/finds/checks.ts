@@ -9,6 +9,7 @@ import {
   expected,
   faultOf,
   hasOneOutcome,
+  isBarred,
   isSet,
   isStricter,
   MAX_AGE_MS,
@@ -274,7 +275,9 @@ export function checkClaimed(scene: FindScene, own: Registration, from: number, 
   const others = scene.entriesOf(name).filter((other) => other !== entry);
   // A `register` asks no one, so it may race with the claim.
   const isOwner = ({ isClaim, entry: other }: Registration) =>
-    other.endingAt === Infinity && other.sureAt <= (isClaim ? scene.now : from - SLACK_MS);
+    other.endingAt === Infinity &&
+    other.sureAt <= (isClaim ? scene.now : from - SLACK_MS) &&
+    (isClaim || !isBarred(scene.kit.rule, other, others, view));
   const owner = rivals.find(isOwner);
   if (result.isMine && owner !== undefined)
     scene.fail('claim wins against a living host', host, `${name} ${describe(scene, owner.entry)}`);

@@ -39,7 +39,7 @@ interface Relay {
   reconnectedAt: number;
 }
 
-/** The minimum time between two checks of the relays that have the same cause. */
+/** The pause between two checks while a former relay may restart, and between two that a lost session has brought forward. */
 const MIN_CHECK_GAP_MS = 1_000;
 /** The usual minimum time between announces of new relay addresses. It limits the cost of a flapping relay. */
 const MIN_PUBLISH_GAP_MS = limits.relayKeepAliveMs / 2;
