@@ -166,7 +166,9 @@ describe('claim', () => {
     }));
 
   describe('beside a host that has the id in reserve', () => {
-    const withReserve = (scenario) =>
+    const withReserve = (
+      scenario: (nodes: SimulatedGroup, former: Disgover, next: Disgover) => Promise<void>,
+    ) =>
       world(byData, async (nodes) => {
         const [former, reserve, next] = nodes.some(3) as [Disgover, Disgover, Disgover];
         await former.claim({ name, data: 2 });
