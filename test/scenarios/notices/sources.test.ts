@@ -9,7 +9,7 @@ import { type Contact, type Disgover, idOf } from '../../../src/index.ts';
 import { byPriority } from '../../support/few-holders.ts';
 import { rewriting } from '../../support/overheard.ts';
 import { byDistance } from '../../support/owners.ts';
-import type { SimulatedGroup } from '../../support/simulated-group.ts';
+import { SimulatedGroup } from '../../support/simulated-group.ts';
 import { sizeOf } from '../../support/size-of.ts';
 import {
   inGroup,
@@ -350,4 +350,22 @@ describe('a reader whose cache overflows', () => {
       await readers.getSoon(2);
     }),
   );
+});
+
+describe('a reader that was paused', () => {
+  it('reads its notices before it uses its cache again', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(3);
+      const [host, reader] = [
+        group.get('node-0'),
+        await group.start('reader', ['node-1'], { listen: false }),
+      ];
+      await host.register({ name, data: 1 });
+      for (const _ of ['search', 'use']) await reader.find({ name });
+      const resume = group.pause(reader);
+      await host.register({ name, data: 2 });
+      await group.runtime.sleep(1_100);
+      resume();
+      expect((await reader.find({ name }))?.data).to.equal(2);
+    }));
 });
