@@ -2,10 +2,12 @@
 
 import { expect } from 'chai';
 import { compose } from '../../../arbiters/compose.ts';
+import { gSet } from '../../../arbiters/g-set.ts';
 import { signed } from '../../../arbiters/signed.ts';
 import { union } from '../../../arbiters/union.ts';
 import { vectorClock } from '../../../arbiters/vector-clock.ts';
 import { type Disgover, Identity } from '../../../src/index.ts';
+import { expectCode } from '../../support/expect-code.ts';
 import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.ts';
 
 const MINUTE_MS = 60_000;
@@ -51,6 +53,58 @@ describe('a client that crashes again and again', () => {
         const found = await Promise.all(living.map((one) => reader.find({ name: one })));
         expect(living.filter((_, i) => found[i]?.data !== 8)).to.deep.equal([]);
       }));
+});
+
+describe('a rolling deploy while a host is frozen', () => {
+  const WITH_LEASES = gSet({ path: 'workers', leases: true });
+  const workersOf = (contact?: { data?: unknown }) => Object.keys(Object(Object(contact?.data).workers));
+
+  /** Resolves to a client that has cached nothing. The frozen host is `host`. */
+  async function freezeAndDeploy(group: SimulatedGroup, survivor?: Disgover) {
+    group.pause('host');
+    // This makes the survivor doubt the host.
+    await survivor?.find({ name }, { fresh: true });
+    await deploy(group);
+    return group.start('reader', successors, { listen: false });
+  }
+
+  async function withSet(group: SimulatedGroup) {
+    for (const host of ['host', 'other']) {
+      const node = await group.start(host, servers, { listen: host === 'host' });
+      await node.register({ name, data: { workers: { [host]: 1 } } });
+    }
+  }
+
+  it('leaves its name found while one former holder runs', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(3);
+      const survivor = await group.start('survivor', servers);
+      await (await group.start('host', servers)).register({ name, data: 1 });
+      const reader = await freezeAndDeploy(group, survivor);
+      for (const node of [reader, survivor, group.get('next-0')])
+        expect((await node.find({ name }))?.data).to.equal(1);
+    }));
+
+  it('leaves its part in a set with leases while one former holder runs', () =>
+    new SimulatedGroup(1, WITH_LEASES).run(async (group) => {
+      await group.startMany(3);
+      const survivor = await group.start('survivor', servers);
+      await withSet(group);
+      const reader = await freezeAndDeploy(group, survivor);
+      for (const node of [reader, survivor, group.get('next-0')])
+        expect(workersOf(await node.find({ name }))).to.have.members(['host', 'other']);
+    }));
+
+  it('makes finds of such a set reject if no former holder runs, until the host is given up', () =>
+    new SimulatedGroup(1, WITH_LEASES).run(async (group) => {
+      await group.startMany(3);
+      await withSet(group);
+      const reader = await freezeAndDeploy(group);
+      await expectCode(reader.find({ name }), 'ERR_LOOKUP_TIMEOUT');
+      expect(workersOf(await reader.find({ name }, { alive: true }))).to.deep.equal(['other']);
+      await group.runtime.sleep(30_000);
+      expect(workersOf(await reader.find({ name }))).to.deep.equal(['other']);
+    }));
 });
 
 describe('a rolling deploy of all holders', () => {

@@ -97,6 +97,10 @@ export class Values {
     return isMerge === true || this.#deps.arbitration.isShared(contact);
   }
 
+  isLeasedSet({ contact }: Copy): boolean {
+    return this.#deps.arbitration.isLeasedSet(contact);
+  }
+
   /** Whether the copy may be only a part of its id's value, so that one holder's response is not enough. */
   mayBeSet({ contact, isMerge }: Copy): boolean {
     return isMerge === true || this.#deps.arbitration.kindOf(contact) !== 'single';
