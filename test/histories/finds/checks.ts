@@ -32,6 +32,8 @@ export interface Asked {
 const YOUNG_PROCESS_MS = 10_000;
 /** A host that only fails to respond is given up this long after a find has first asked it. */
 const GIVING_UP_MS = 45_000;
+/** For this long after a first report, a find returns a contact only if its host confirms it. */
+const REPORTED_MS = 5_000;
 /** In a calm network, a watch is at most this far behind. */
 const WATCH_MS = 3_000;
 const ways: Asked[] = [
@@ -107,8 +109,9 @@ function withNotices(
 ): View<Machine> {
   const noticeMs = noticeMsOf(scene, finder, name, view.from) + extraMs;
   if (noticeMs === Infinity) return view;
-  // `alive` may leave out a slow host.
-  if (noticeMs > NOTICE_MS && view.isAlive) return { ...view, noticeMs };
+  // `alive` may leave out a slow host, and so may a reader that has just reported a contact as unreachable.
+  const hasReported = view.from < (finder.reportedAt ?? -Infinity) + REPORTED_MS;
+  if (noticeMs > NOTICE_MS && (view.isAlive || hasReported)) return { ...view, noticeMs };
   return { ...view, noticeMs, reaches: ({ stoppedAt }) => stoppedAt > scene.now };
 }
 

@@ -294,7 +294,7 @@ export const operations: Record<Operation, Action> = {
       const contact = await find(scene, finder, name, {});
       if (contact === undefined || !scene.timeline.running.includes(finder)) return;
       scene.note(finder, `reports ${name} ${scene.kit.valuesOf(contact)} as unreachable`);
-      finder.insistedAt = scene.now;
+      finder.insistedAt = finder.reportedAt = scene.now;
       finder.node.unreachable(contact);
       await find(scene, finder, name, asked);
     });

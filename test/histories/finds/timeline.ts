@@ -46,6 +46,8 @@ export interface Machine extends Place {
   hasLeftCopies?: boolean;
   /** When it last made a find with options, or reported a contact as unreachable. The result of that may be in its cache. */
   insistedAt?: number;
+  /** When it last reported a contact as unreachable. */
+  reportedAt?: number;
 }
 
 /** `links`: a fault of links begins or ends. `upheaval`: any other fault beyond the start or the stop of one node. */
