@@ -12,6 +12,8 @@ const COLD_FINDS = 256;
 const CACHED_FINDS = 50_000;
 const WIDTH = 64;
 
+type Sample = [now: Cost, released: Cost];
+
 interface Work {
   /** Is not measured. */
   prepare?(version: Version): Promise<unknown>;
@@ -36,33 +38,40 @@ export async function cpu({ released, rounds }: Parameters): Promise<Figure[]> {
   const figures: Figure[] = [];
   try {
     await Promise.all(versions.map((version) => version.command('start')));
-    for (const [name, work] of Object.entries(WORKS))
-      figures.push(...beside({ name, unit: 'µs', most: 1.1 }, await inTurns(versions, rounds, work)));
+    for (const [name, work] of Object.entries(WORKS)) {
+      const samples = await inTurns(versions, rounds, work);
+      const frames = compared(samples, 'frames');
+      figures.push(...beside({ name, unit: 'µs', most: 1.1 }, compared(samples, 'us')));
+      if (frames.released > 0)
+        figures.push({ name: '  ratio of frames', value: frames.now / frames.released, unit: '' });
+    }
   } finally {
     await Promise.all(versions.map((version) => version.end()));
   }
   return figures;
 }
 
-/**
- * The releases take turns, and go first in turn, so that a slow moment of the machine hits both alike. The ratio is the
- * median of the rounds' ratios.
- */
+/** The releases take turns, and go first in turn, so that a slow moment of the machine hits both alike. */
 async function inTurns(
   versions: readonly Version[],
   rounds: number,
   { prepare, measure }: Work,
-): Promise<Comparison> {
-  const samples: [now: number, released: number][] = [];
+): Promise<Sample[]> {
+  const samples: Sample[] = [];
   for (let round = 0; round < WARMING_ROUNDS + rounds; round++) {
     await Promise.all(versions.map((version) => prepare?.(version)));
-    const sample: [number, number] = [0, 0];
-    for (const i of round % 2 ? [1, 0] : [0, 1]) sample[i] = (await measure(versions[i] as Version)).us;
-    if (round >= WARMING_ROUNDS) samples.push(sample);
+    const costs: Cost[] = [];
+    for (const i of round % 2 ? [1, 0] : [0, 1]) costs[i] = await measure(versions[i] as Version);
+    if (round >= WARMING_ROUNDS) samples.push(costs as Sample);
   }
+  return samples;
+}
+
+/** The ratio is the median of the rounds' ratios. */
+function compared(samples: readonly Sample[], what: keyof Cost): Comparison {
   return {
-    now: median(samples.map(([now]) => now)),
-    released: median(samples.map(([, released]) => released)),
-    ratio: median(samples.map(([now, released]) => now / released)),
+    now: median(samples.map(([now]) => now[what])),
+    released: median(samples.map(([, released]) => released[what])),
+    ratio: median(samples.map(([now, released]) => now[what] / released[what])),
   };
 }

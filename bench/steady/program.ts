@@ -114,7 +114,7 @@ const commands = {
   former,
 
   async start() {
-    const { tcp } = await loading;
+    const { tcp, Identity } = await loading;
     const replace = (frame: Uint8Array) => {
       sent.frames++;
       sent.bytes += frame.length;
@@ -123,6 +123,8 @@ const commands = {
     const ports = await Promise.all(Array.from({ length: KEEPERS }, freePort));
     const seeds = ports.map((port) => `tcp://127.0.0.1:${port}`);
     overTcp = await new Group().start(seeds, (i) => ({
+      // The ids decide how many requests a call needs. Both versions get the same ones, so that they do the same work.
+      identity: new Identity(new Uint8Array(32).fill(i)),
       transport: tapped(tcp({ host: '127.0.0.1', port: ports[i] ?? 0 }), () => ({ onFrame() {}, replace })),
     }));
     await sleep(SETTLE_MS);
