@@ -67,7 +67,7 @@ export function addressKey(address: TransportInfo): string {
 export function haveSameAddresses(a: EncodedContact, b: EncodedContact): boolean {
   if (a === b) return true;
   const [one, other] = [a.addresses, b.addresses];
-  // Each find compares a new contact with this node's, and a key would cost it 2 % (bench: `fresh`).
+  // Each find compares a new contact with this node's, so it is worth saving the keys.
   if (one.length === 1 && other.length === 1 && areApart(one[0] as TransportInfo, other[0] as TransportInfo))
     return false;
   return placeOf(a) === placeOf(b);

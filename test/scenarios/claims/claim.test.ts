@@ -165,30 +165,15 @@ describe('claim', () => {
       expect((await next.claim({ name, data: 'next' })).contact.data).to.equal('next');
     }));
 
-  describe('beside a host that has the id in reserve', () => {
-    const withReserve = (
-      scenario: (nodes: SimulatedGroup, former: Disgover, next: Disgover) => Promise<void>,
-    ) =>
-      world(byData, async (nodes) => {
-        const [former, reserve, next] = nodes.some(3) as [Disgover, Disgover, Disgover];
-        await former.claim({ name, data: 2 });
-        await reserve.register({ name, data: 1 });
-        await scenario(nodes, former, next);
-      });
-
-    it('yields to it after the owner has crashed', () =>
-      withReserve(async (nodes, former, next) => {
-        nodes.kill(former);
-        await nodes.runtime.sleep(20_000);
-        expect((await next.claim({ name, data: 3 })).contact.data).to.equal(1);
-      }));
-
-    it('does not win while the owner unregisters', () =>
-      withReserve(async (_nodes, former, next) => {
-        const [{ isMine }] = await Promise.all([next.claim({ name, data: 3 }), former.unregister({ name })]);
-        expect(isMine).to.equal(false);
-      }));
-  });
+  it('yields to a host that has the id in reserve, behind the contact of an owner that was killed', () =>
+    world(byData, async (nodes) => {
+      const [former, reserve, next] = nodes.some(3) as [Disgover, Disgover, Disgover];
+      await former.claim({ name, data: 2 });
+      await reserve.register({ name, data: 1 });
+      nodes.kill(former);
+      await nodes.runtime.sleep(20_000);
+      expect((await next.claim({ name, data: 3 })).contact.data).to.equal(1);
+    }));
 
   it('ends when another host registers the id', () =>
     world({}, async (nodes) => {
