@@ -6,9 +6,11 @@
 import type { ContactId } from '../../../../base/id/contact-id.ts';
 import { limits } from '../../../../base/limits.ts';
 import type { Alarms } from '../../../../base/runtime/alarms.ts';
+import { sleep } from '../../../../base/runtime/sleep.ts';
 import { takeIdsThatFit } from '../../../../base/wire/frames.ts';
 import { type Reach, reachOf } from '../../../../base/wire/reach.ts';
 import type { Session } from '../../../../net/session/session.ts';
+import type { ResolvedOptions } from '../../../options.ts';
 import type { OwnNode } from '../../../own-node.ts';
 
 export interface Reader {
@@ -19,6 +21,7 @@ export interface Reader {
 
 export interface RemoteReaderDeps {
   readonly alarms: Pick<Alarms, 'sleep'>;
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly self: Pick<OwnNode, 'contact'>;
 }
 
@@ -65,10 +68,10 @@ export class RemoteReader implements Reader {
 
   /** A notice is not repeated: the reader's next renewal finds out. */
   async #send(ids: Set<ContactId>): Promise<void> {
-    const { alarms, self } = this.#deps;
+    const { alarms, options, self } = this.#deps;
     this.#unsent = ids;
-    // A notice must follow the response that it ends, which may be made in this turn.
-    await alarms.sleep(0);
+    // A notice must follow the response that it ends, which may be made in this turn. An alarm could take 16 ms.
+    await sleep(options.runtime, 0);
     while (ids.size > 0 && this.#session !== undefined) {
       const changed = takeIdsThatFit(ids);
       this.#backlog.size -= changed.length;

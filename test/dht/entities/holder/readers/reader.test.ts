@@ -4,9 +4,15 @@ import { limits } from '../../../../../src/base/limits.ts';
 import type { Ping } from '../../../../../src/base/wire/messages.ts';
 import { RemoteReader } from '../../../../../src/dht/entities/holder/readers/reader.ts';
 import type { Session } from '../../../../../src/net/session/session.ts';
+import { VirtualRuntime } from '../../../../../src/testing/virtual-runtime.ts';
 import { encodedNodeOf } from '../../../../support/contacts.ts';
 
-const deps = { alarms: { sleep: async () => {} }, self: { contact: encodedNodeOf('holder') } };
+const runtime = new VirtualRuntime();
+const deps = {
+  alarms: { sleep: async () => {} },
+  options: { runtime },
+  self: { contact: encodedNodeOf('holder') },
+};
 
 /** A reader at the other end of a session, which answers notices or does not. */
 function readerOf(backlog: { size: number }, answers: boolean) {
@@ -34,7 +40,7 @@ describe('the notices to a reader', () => {
     const { notices, notify } = readerOf(backlog, true);
     notify(1_000);
     notify(1_000);
-    await new Promise(setImmediate);
+    await runtime.advance(1);
     expect([notices.length, notices.flat().length, backlog.size]).to.deep.equal([2, 1_000, 0]);
   });
 
