@@ -8,7 +8,7 @@ import { union } from '../../../arbiters/union.ts';
 import { vectorClock } from '../../../arbiters/vector-clock.ts';
 import { type Disgover, Identity } from '../../../src/index.ts';
 import { expectCode } from '../../support/expect-code.ts';
-import { SimulatedGroup, type StartOptions } from '../../support/simulated-group.ts';
+import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.ts';
 
 const MINUTE_MS = 60_000;
 const name = 'db';
@@ -68,9 +68,9 @@ describe('a rolling deploy while a host is frozen', () => {
     return group.start('reader', successors, { listen: false });
   }
 
-  async function withSet(group: SimulatedGroup) {
+  async function withSet(group: SimulatedGroup, listen = true) {
     for (const host of ['host', 'other']) {
-      const node = await group.start(host, servers, { listen: host === 'host' });
+      const node = await group.start(host, servers, { listen: listen && host === 'host' });
       await node.register({ name, data: { workers: { [host]: 1 } } });
     }
   }
@@ -105,6 +105,23 @@ describe('a rolling deploy while a host is frozen', () => {
       await group.runtime.sleep(30_000);
       expect(workersOf(await reader.find({ name }))).to.deep.equal(['other']);
     }));
+
+  for (const listen of [true, false])
+    it(`lets finds of such a set resolve as soon as the ${listen ? 'listening' : 'client-only'} host resumes`, () =>
+      new SimulatedGroup(1, { ...WITH_LEASES, ...ID_OF_KEY }).run(async (group) => {
+        await group.startMany(3);
+        await withSet(group, listen);
+        const resume = group.pause('host');
+        for (const server of servers) {
+          await group.take(server).close();
+          await group.start(server, servers);
+          await group.runtime.sleep(5_000);
+        }
+        const reader = await group.start('reader', servers, { listen: false });
+        resume();
+        await group.runtime.sleep(3_000);
+        expect(workersOf(await reader.find({ name }))).to.have.members(['host', 'other']);
+      }));
 });
 
 describe('a rolling deploy of all holders', () => {
