@@ -6,7 +6,7 @@ import { byRank } from '../../../arbiters/vector-clock.ts';
 import type { Contact } from '../../../src/index.ts';
 import { recordWatch } from '../../support/record-watch.ts';
 import { ID_OF_KEY, SimulatedGroup } from '../../support/simulated-group.ts';
-import { inGroup, isNotice, isSearch, K, name, Readers, sentDuring } from './readers.ts';
+import { inGroup, isNotice, isSearch, K, name, PROMPT_MS, Readers, sentDuring } from './readers.ts';
 
 const BY_RANK = byRank(({ data }) => Number(data));
 const WITH_LEASES = gSet({ path: 'workers', leases: true });
@@ -71,6 +71,32 @@ describe('the readers of a running host', () => {
       }),
     );
   }
+});
+
+describe('the readers of a host that restarts with its key after a loss of power', () => {
+  // The holders check it every few seconds, and each check hangs for as long.
+  for (const downMs of [6_000, 7_500, 9_000, 10_500])
+    it(
+      `get its part of a set with leases at once, and keep it, after ${downMs} ms`,
+      inGroup(async ({ group, holders, others: [other, watcher], sleep }) => {
+        const run = async (worker: string) =>
+          (await group.start('host', ['node-0'])).register({ name, data: { workers: [worker] } });
+        await other.register({ name, data: { workers: ['other'] } });
+        await run('first');
+        const seen = [holders[0], watcher].map((node) => recordWatch(group, node, name));
+        await sleep(2_000);
+        group.kill('host', { silent: true });
+        await sleep(downMs);
+        await run('second');
+        await sleep(PROMPT_MS / 2);
+        const sinceThen = seen.map((values) => values.length - 1);
+        await sleep(10_000);
+        for (const [i, values] of seen.entries())
+          expect(values.slice(sinceThen[i]).map(({ contact }) => contact?.data)).to.deep.equal([
+            { workers: ['other', 'second'] },
+          ]);
+      }, WITH_LEASES),
+    );
 });
 
 describe('the readers of a host that has gone', () => {
