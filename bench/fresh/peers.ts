@@ -30,6 +30,8 @@ const FROZEN = 4;
 const SETTLE_MS = 10_000;
 /** The pause before a fault is random, between one and three times this. */
 const GAP_MS = 1_000;
+/** All processes work after a kill. Readers that woke every millisecond would take a quarter of two cores from them. */
+const KILL_FIND_GAP_MS = 5;
 
 interface Host {
   readonly name: string;
@@ -76,7 +78,7 @@ async function changes(site: Site, trials: number): Promise<Figure[]> {
     for (const [change, value] of Object.entries(CHANGES)) {
       const trial: Trial = {};
       for (const system of CHANGED_IN) {
-        await site.tellReaders('time', system === 'disgover' ? name : undefined);
+        await site.time(system === 'disgover' ? { name, gapMs: 1 } : undefined);
         await sleep(100);
         const at = await host.call('write', { system, name, value });
         trial[system] = (await site.whenSeen(system, name, value, 50)) - at;
@@ -112,12 +114,12 @@ async function freeze(site: Site, hosts: readonly Host[], pause: () => Promise<v
 
 function kill(site: Site, hosts: readonly Host[], pause: () => Promise<void>): Promise<Trial[]> {
   return inTurn(site, hosts, SYSTEMS, async ({ name, process }) => {
-    await site.tellReaders('time', name);
+    await site.time({ name, gapMs: KILL_FIND_GAP_MS });
     await pause();
     const at = machineTime();
     await process.end();
     await sleep(GAP_MS);
-    await site.tellReaders('time', undefined);
+    await site.time(undefined);
     return at;
   });
 }

@@ -5,7 +5,7 @@ import { serveCalls } from '../../test/support/processes/child.ts';
 import { machineTime } from '../../test/support/processes/machine-time.ts';
 import { consulRegistry } from './consul-registry.ts';
 import { etcdRegistry } from './etcd-registry.ts';
-import { FoundRegistry } from './found-registry.ts';
+import { FoundRegistry, type Timed } from './found-registry.ts';
 
 export interface Setting {
   readonly secret: string;
@@ -62,9 +62,7 @@ const calls = {
   use: (name: string) => void registries.disgover.names.add(name),
   drop: (name: string) => void registries.disgover.names.delete(name),
 
-  time(name: string | undefined): void {
-    registries.disgover.timed = name;
-  },
+  time: (timed: Timed | undefined) => registries.disgover.time(timed),
 
   seen: ({ system, name }: { system: System; name: string }) => seen.get(`${system} ${name}`),
 };

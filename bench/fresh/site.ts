@@ -7,6 +7,7 @@ import { EtcdServers } from '../../test/support/etcd-servers.ts';
 import { Child } from '../../test/support/processes/child.ts';
 import { UsageError } from '../../test/support/runs/usage-error.ts';
 import { startConsul } from '../lib/consul.ts';
+import type { Timed } from './found-registry.ts';
 import type { Calls, System } from './program.ts';
 
 const SERVERS = 3;
@@ -43,8 +44,12 @@ export class Site implements AsyncDisposable {
     return child;
   }
 
-  async tellReaders(call: 'read' | 'use' | 'drop' | 'time', name?: string): Promise<void> {
+  async tellReaders(call: 'read' | 'use' | 'drop', name?: string): Promise<void> {
     await Promise.all(this.#readers.map((reader) => reader.call(call, name)));
+  }
+
+  async time(timed: Timed | undefined): Promise<void> {
+    await Promise.all(this.#readers.map((reader) => reader.call('time', timed)));
   }
 
   /** The machine's time since which all readers have this value, or `undefined` if one has another. */
