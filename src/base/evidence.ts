@@ -50,12 +50,17 @@ export function evidenceOf(error: unknown): Evidence {
   if (!(error instanceof DisgoverError)) return 'silent';
   if (error instanceof PeerClosed) return 'exited';
   if (error instanceof RequestRefused) return 'rejects';
-  if (error.fault === 'DIAL_FAILED' && isRefusedEverywhere(error.cause, MAX_CAUSE_DEPTH)) return 'exited';
+  if (isRefusedDial(error)) return 'exited';
   return EVIDENCE_BY_CODE[error.fault] ?? 'silent';
 }
 
 export function provesExit(error: unknown): boolean {
   return evidenceOf(error) === 'exited';
+}
+
+/** Whether nothing listens at the addresses. */
+export function isRefusedDial({ fault, cause }: DisgoverError): boolean {
+  return fault === 'DIAL_FAILED' && isRefusedEverywhere(cause, MAX_CAUSE_DEPTH);
 }
 
 function isRefusedEverywhere(error: unknown, depth: number): boolean {

@@ -19,7 +19,7 @@ export interface RegistrationRefused {
 export interface DisgoverEvents {
   /** A node answered at its address and entered the routing table. */
   nodeAdded: { readonly contact: Contact };
-  /** A node left the routing table, for example after two failures in a row or a call of `unreachable`. */
+  /** A node left the routing table, for example after two failures in a row, a refused connection, or a call of `unreachable`. */
   nodeRemoved: { readonly contact: Contact };
   /** The join state changed to `joining`, `joined`, `alone` or `isolated`. */
   state: { readonly state: JoinState };

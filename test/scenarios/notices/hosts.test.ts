@@ -125,6 +125,20 @@ describe('the readers of a host that has gone', () => {
     }, BY_RANK),
   );
 
+  it(
+    'miss a killed host after one search, because the holders have checked it when their links broke',
+    inGroup(async ({ group, others: [host, other], page, sleep }) => {
+      await host.register({ name, data: 1 });
+      const readers = new Readers(group, [other, page]);
+      await readers.get(1);
+      group.kill(host);
+      await sleep(100);
+      const sent = await sentDuring(group, () => readers.keepGetting(undefined, 500));
+      expect(sent.filter(isNotice)).to.deep.equal([]);
+      expect(sent.filter(isSearch)).to.have.length(2 * K);
+    }),
+  );
+
   for (const pausedMs of [4_000, 8_000, 12_000, 16_000, 20_000])
     it(`miss it soon if it is killed after a pause of ${pausedMs / 1_000} s`, () =>
       new SimulatedGroup(1, ID_OF_KEY, { latencyMs: 2 }).run(async (group) => {

@@ -11,6 +11,7 @@
 
 import { limits } from '../../../base/limits.ts';
 import { times } from '../../times.ts';
+import type { HostCopy } from './copy.ts';
 
 /** The standing of a host that is not known to live. */
 export interface Absence {
@@ -24,13 +25,13 @@ export interface Absence {
 
 export type Standing = typeof LIVING | Absence;
 
-interface FailedCheck {
+export interface FailedCheck {
   readonly type: 'failed';
   readonly askedAt: number;
   /** Whether the host's own address has refused the connection. */
   readonly hasExited: boolean;
-  /** When the host last confirmed the copy in question. */
-  readonly seenAt: number | undefined;
+  /** The copy in question. Absent if the check was that of the routing table. */
+  readonly copy?: HostCopy;
   /** For how long the host's relays have been without it. */
   readonly goneMs: number;
 }
@@ -61,7 +62,7 @@ export function transition(standing: Standing, news: News, now: number): Standin
 
 function afterFailure(standing: Standing, check: FailedCheck, now: number): Absence {
   if (standing.type === 'dead') return { ...standing, failedAt: now };
-  const isOngoing = standing.type !== 'living' && standing.since >= (check.seenAt ?? -Infinity);
+  const isOngoing = standing.type !== 'living' && standing.since >= (check.copy?.seenAt ?? -Infinity);
   const since = isOngoing ? standing.since : startOfSilence(check, now);
   const silentMs = Math.max(isOngoing ? standing.silentMs : 0, check.askedAt - since);
   // Whatever takes a refused port later does not bring the process back.
@@ -70,10 +71,10 @@ function afterFailure(standing: Standing, check: FailedCheck, now: number): Abse
   return { type: 'exited', since, silentMs: Math.max(silentMs, times.silentNodeMs), failedAt: now };
 }
 
-function startOfSilence({ askedAt, seenAt = Infinity, goneMs }: FailedCheck, now: number): number {
+function startOfSilence({ askedAt, copy, goneMs }: FailedCheck, now: number): number {
   // A check that has taken longer shows a pause of this process.
   const failingSince = Math.max(askedAt, now - limits.lookupMs);
-  return Math.max(failingSince - goneMs, Math.min(failingSince, seenAt));
+  return Math.max(failingSince - goneMs, Math.min(failingSince, copy?.seenAt ?? Infinity));
 }
 
 function silenceOf(since: number, silentMs: number, failedAt: number): Absence {

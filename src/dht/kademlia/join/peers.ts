@@ -4,7 +4,7 @@
 import type { Fallback } from '../../../base/contracts/bootstrap-source.ts';
 import type { TransportInfo } from '../../../base/contracts/transport.ts';
 import { asDisgoverError, DisgoverError, Refusal } from '../../../base/errors.ts';
-import { evidenceOf } from '../../../base/evidence.ts';
+import { evidenceOf, isRefusedDial } from '../../../base/evidence.ts';
 import type { ContactId } from '../../../base/id/contact-id.ts';
 import { compareDistance } from '../../../base/id/distance.ts';
 import type { Key } from '../../../base/id/key.ts';
@@ -227,7 +227,7 @@ export class Peers {
     bridges.recordFailure(target.id);
     // A dial that was refused locally is not a failure of the node.
     if (wasNotDialled(error)) routing.removeUndiallable(target);
-    else routing.recordFailure(target, askedAt);
+    else routing.recordFailure(target, askedAt, isRefusedDial(error));
     if (error.code === 'ERR_DIAL_FAILED') this.#deps.portChecks?.onDialFailed(target);
   }
 

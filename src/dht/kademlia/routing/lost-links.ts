@@ -1,6 +1,6 @@
 // Checks the nodes whose links have broken without a goodbye.
 //
-// When a machine with many nodes fails, all survivors lose many links at the same moment. A check costs two dials, and finds
+// When a machine with many nodes fails, all survivors lose many links at the same moment. A check costs a dial or two, and finds
 // would wait behind them all. So where each id has many holders, a node first collects its lost links for a moment, and then
 // spreads their checks over a time that grows with their number. Nothing else waits for them: a request that meets a dead
 // node fails at once, and starts that node's check itself.

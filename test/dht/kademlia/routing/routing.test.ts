@@ -191,6 +191,15 @@ describe('Routing', () => {
   });
 
   context('when a node does not answer', () => {
+    it('is removed at once if it has refused the connection', async () => {
+      const table = new Table();
+      const a = encodedNodeOf('a');
+      table.add(a);
+      table.routing.recordFailure(a, undefined, true);
+      await table.settle();
+      expect([table.removed, table.pings.pinged]).to.deep.equal([[a.id], []]);
+    });
+
     it('is pinged again, and is left out of replies meanwhile', async () => {
       const table = new Table();
       const [a, b] = [encodedNodeOf('a'), encodedNodeOf('b')];
