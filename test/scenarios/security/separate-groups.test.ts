@@ -99,6 +99,17 @@ class TwoGroups {
     }
   }
 
+  /** Churn may have taken most hosts, so each node that runs registers an id, which the other side uses too. */
+  async registerAtAll(): Promise<void> {
+    for (const side of [0, 1] as const)
+      for (const [i, host] of [...this.running[side]].entries())
+        await this.nodes
+          .get(host)
+          .register({ id: idOf(`entity ${i}`), data: side })
+          // All seeds of its own side may have gone.
+          .catch((fault) => expect(fault.code).to.equal('ERR_UNCONFIRMED'));
+  }
+
   /** Asks every node for every id there was: what it holds and has cached answers, too. */
   async findAll(): Promise<void> {
     for (const side of [0, 1] as const) {
@@ -157,6 +168,7 @@ describe('two groups that meet at one seed address', () => {
             owner = now;
           }
         }
+        await groups.registerAtAll();
         await groups.findAll();
         groups.check();
       });

@@ -95,7 +95,8 @@ describe('measureHops', () => {
   });
 
   it('dials dead nodes in vain', async () => {
-    const { lookups } = await measure({ dead: 0.5, alpha: 1, latency: [[80]] });
+    // In a smaller group, all nodes have links with the dead ones, and drop them at once.
+    const { lookups } = await measure({ nodes: 30, dead: 0.5, alpha: 1, latency: [[80]] });
     expect(lookups.filter(({ dials = 0, requests = 0 }) => dials > requests)).to.not.be.empty;
   });
 
