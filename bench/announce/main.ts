@@ -62,7 +62,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
       throw new UsageError(`--nodes: an integer 2..${digits(ENGINE_NODES, 0)} without --model`);
   }
   const outcome = isModel
-    ? await runSwept({ nodes, entities, seed, k, deadPercent: dead, sample: SAMPLE }).catch(refuseNoNodes)
+    ? await runSwept({ nodes, entities, seed, k, deadPercent: dead, sample: SAMPLE })
     : await inEngine(nodes, entities, seed, k);
   const { oneByOne, measured, swept, regions, lookups, recall, found, ms } = outcome;
   const reached = nodes * (1 - Math.exp((-entities * k) / nodes));
@@ -88,11 +88,6 @@ export async function run(given: Given<typeof flags>): Promise<void> {
     `${isWithin ? 'within' : 'BEYOND'} the gate: ${GATE.lookupsARegion} lookups a region, ${100 * GATE.recall} % of the holders, all found`,
   );
   if (!isWithin) process.exitCode = 1;
-}
-
-function refuseNoNodes(fault: Error & { readonly code?: string }): never {
-  if (fault.code !== 'ERR_NO_NODES') throw fault;
-  throw new UsageError('--dead: none of the nodes that are asked first is left');
 }
 
 async function inEngine(count: number, entities: number, seed: number, k: number): Promise<Outcome> {

@@ -1,17 +1,19 @@
-// The engine's own sweep and walks, in front of nodes that are nothing but keys and ideal tables.
+// The engine's own sender and lookups, in front of nodes that are nothing but keys and ideal tables.
 
 import { VirtualRuntime } from '../../test/support/built/disgover.ts';
 import {
   AbortScope,
   Alarms,
-  converge,
+  Books,
   EncodedContact,
+  HolderMap,
+  inBatches,
   keyOf,
   LookupRunner,
-  Sweep,
+  Placement,
 } from '../../test/support/built/internals.js';
 import { IdealTables } from '../../test/support/ideal-tables.ts';
-import { stubLookupDeps } from '../../test/support/stub-deps.ts';
+import { type LookupStubs, stubLookupDeps } from '../../test/support/stub-deps.ts';
 
 export interface SweptModelOptions {
   readonly nodes: number;
@@ -27,7 +29,7 @@ export interface SweptModelOptions {
 const ANSWER_MS = 50;
 const DEADLINE_MS = 1_000;
 
-type FindNode = ConstructorParameters<typeof Sweep>[1]['findNode'];
+type FindNode = LookupStubs['findNode'];
 
 export async function runSwept({ nodes: count, entities, seed, k, deadPercent, sample }: SweptModelOptions) {
   const runtime = new VirtualRuntime({ seed });
@@ -54,7 +56,7 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
   const holders = new Map(
     [...contacts.keys()].filter((_, i) => i % stride === 0).map((id) => [id, new Set()]),
   );
-  const counts = { sweepRegion: 0, sweepLookup: 0 };
+  const counts = new Map<string, number>();
   let [requests, bytes] = [0, 0];
 
   const findNode: FindNode = async (contact, { target, announced = [] }) => {
@@ -71,45 +73,56 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
     options: { k, alpha: 3, runtime },
     alarms,
     lateMs: 2 * ANSWER_MS,
-    findNode: (to, query, { signal }) => findNode(to, query, signal),
+    findNode,
     start: (target) => tables.start(own, target),
     networkSize: count,
   });
-  const lookupRunner = new LookupRunner(node);
-  await runtime.run(async () => {
-    for (const id of holders.keys()) {
-      const own = contacts.get(id) as EncodedContact;
-      await converge(lookupRunner, { target: { id: own.idBytes }, announced: [own] }, {}, () => false);
-    }
+  const host = {
+    ...node,
+    routing: { has: () => false, contacts: () => [] },
+    liveness: { recentlySilentNodes: () => [], isGone: () => false, isSilentTooLong: () => false },
+    lookupRunner: new LookupRunner(node),
+    reports: { count: (what: string) => void counts.set(what, (counts.get(what) ?? 0) + 1) },
+  };
+  const signal = new AbortScope();
+  const neverResponds = () => () => Promise.reject(new Error('no answer'));
+  const books = new Books({
+    now: () => runtime.now(),
+    alarms,
+    waitMs: () => DEADLINE_MS,
+    registrationOf: (id) => contacts.get(id),
+    toHolder: neverResponds,
+    toRelay: neverResponds,
+    toLoser: neverResponds,
   });
+  const place = (ids: readonly EncodedContact['id'][], map: HolderMap) =>
+    new Placement(
+      {
+        change: 'announced',
+        contacts: ids.map((id) => contacts.get(id) as EncodedContact),
+        isBulk: ids.length > 1,
+        relays: [],
+        signal,
+        request: (to, _change, announced, aim) => findNode(to, { ...aim, announced }, { signal }, undefined),
+      },
+      { node: host, map, books },
+    ).run();
+
+  // A map that is kept would save some lookups, but these few ids are far apart.
+  for (const id of holders.keys()) await runtime.run(place([id], new HolderMap(host)));
   const oneByOne = { requests, bytes };
   [requests, bytes] = [0, 0];
   for (const told of holders.values()) told.clear();
 
   let heard = 0;
-  const sweep = new Sweep(
-    {
-      change: 'announced',
-      ids: [...contacts.keys()],
-      contactOf: (id) => contacts.get(id),
-      onAnswer: () => {},
-      onRefused: () => {},
-      onSwept: async (ids, ackLevel) => {
-        if (ackLevel !== 'none') heard += ids.length;
-      },
-    },
-    {
-      runtime,
-      lookupRunner,
-      alarms,
-      findNode,
-      contacts: { hostedContact: () => undefined },
-      count: (what) => counts[what]++,
-    },
-    new AbortScope(),
-  );
+  const map = new HolderMap(host);
   const startMs = runtime.now();
-  await runtime.run(sweep.run(), { maxMs: 86_400_000 });
+  const sweep = inBatches([...contacts.keys()], { runtime, networkSize: count, signal }, async (batch) => {
+    const reached = [...(await place(batch, map)).values()].filter((ackLevel) => ackLevel !== 'none');
+    heard += reached.length;
+    return reached.length > 0;
+  });
+  await runtime.run(sweep, { maxMs: 86_400_000 });
   const ms = runtime.now() - startMs;
 
   let [wanted, holding] = [0, 0];
@@ -125,8 +138,8 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
     oneByOne,
     measured: holders.size,
     swept: { requests, bytes },
-    regions: counts.sweepRegion,
-    lookups: counts.sweepLookup,
+    regions: counts.get('sweepRegion') ?? 0,
+    lookups: counts.get('sweepLookup') ?? 0,
     recall: wanted === 0 ? 1 : holding / wanted,
     found: heard / entities,
     ms,

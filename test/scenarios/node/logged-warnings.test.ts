@@ -227,7 +227,8 @@ describe('the log of a node', () => {
         const errors = await Promise.all(claims.map((claim) => claim.then(() => '', String)));
         expect(errors.join()).to.include('TOO_MANY_CONTACTS');
       },
-      { heldBytes: 2 ** 20 },
+      // Strict calls would withdraw what most holders refuse, and so make room again.
+      { heldBytes: 2 ** 20, strict: false },
     ));
 });
 

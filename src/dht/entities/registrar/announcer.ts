@@ -13,8 +13,9 @@ import { jittered } from '../../../base/runtime/random.ts';
 import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
 import type { LocalRegistrations } from '../contacts/local-registrations.ts';
 import { AnnounceQueue, type Caller } from './announce-queue.ts';
-import type { AckLevel, OnSwept } from './publish/acks.ts';
-import type { Publisher } from './publish/publisher.ts';
+import type { HolderMap } from './books/holder-map.ts';
+import type { AckLevel } from './books/placement.ts';
+import type { OnSent, Publisher } from './publish/publisher.ts';
 import { RepublishSchedule } from './republish-schedule.ts';
 
 export interface AnnouncerDeps {
@@ -22,8 +23,8 @@ export interface AnnouncerDeps {
   readonly alarms: Alarms;
   readonly publisher: Pick<
     Publisher,
-    'isShareable' | 'announce' | 'announceMany' | 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'
-  >;
+    'isShareable' | 'announce' | 'withdraw' | 'isWorthBatching' | 'hasNodes'
+  > & { readonly map: Pick<HolderMap, 'doubt'> };
   readonly registrations: Pick<LocalRegistrations, 'has' | 'get' | 'lifetimeMs' | 'size'>;
   /** Called after each send of an id, once its next one is scheduled. */
   readonly onSent?: (id: ContactId, ackLevel: AckLevel) => void;
@@ -76,8 +77,7 @@ export class Announcer {
     this.#deps = deps;
     this.#queue = new AnnounceQueue({
       ...deps,
-      send: (id, signal) => this.#send(id, signal),
-      sweep: (ids, onSwept, signal) => this.#sweep(ids, onSwept, signal),
+      send: (ids, onSent, signal) => this.#send(ids, onSent, signal),
       onDone: (id, ackLevel) => this.#onSent(id, ackLevel),
       onNoNodes: () => this.#shutdown?.stopWaiting(),
     });
@@ -86,7 +86,7 @@ export class Announcer {
 
   #onDue(ids: readonly ContactId[]): void {
     for (const id of ids) this.#deps.registrations.get(id)?.keepLonger();
-    this.#queue.add(ids);
+    void this.#queue.add(ids);
   }
 
   /** The scheduled republishes and the pending withdrawals, for snapshots. */
@@ -149,14 +149,8 @@ export class Announcer {
     return this.#queue.has(id);
   }
 
-  /** Sends the id's contact or withdrawal again, then calls `caller.onDone`. */
-  resend(id: ContactId, caller: Caller): void {
-    if (this.#deps.registrations.has(id)) this.announce(id, caller);
-    else this.withdraw(id, this.#withdrawals.get(id), caller);
-  }
-
   republish(id: ContactId): void {
-    if (!this.#isClosing && !this.#unannouncedIds.has(id)) this.#queue.add([id]);
+    if (!this.#isClosing && !this.#unannouncedIds.has(id)) void this.#queue.add([id]);
   }
 
   /** Republishes at most once in THROTTLE_MS. Requests within that time share one republish at its end. */
@@ -187,14 +181,15 @@ export class Announcer {
     const delayMs = jittered(runtime, MAX_REPUBLISH_DELAY_MS / 2, 1); // between 0 and the maximum
     this.#republishAllAlarm = alarms.after(delayMs, () => {
       this.#republishAllAlarm = undefined;
-      this.#queue.add(this.#schedule.takeAll());
+      this.#deps.publisher.map.doubt();
+      void this.#queue.add(this.#schedule.takeAll());
     });
   }
 
   /** Starts the sends that have waited for a node to enter the routing table. */
   onNodeAdded(): void {
     this.#queue.startSends();
-    if (!this.#isClosing && this.#unannouncedIds.size > 0) this.#queue.add(drain(this.#unannouncedIds));
+    if (!this.#isClosing && this.#unannouncedIds.size > 0) void this.#queue.add(drain(this.#unannouncedIds));
   }
 
   /**
@@ -217,7 +212,7 @@ export class Announcer {
     this.#queue.abortAllBut(this.#withdrawals);
     return new Promise((stopWaiting) => {
       this.#shutdown = { remaining: registrations, withdrawalOf, hasAnyAck: false, onProgress, stopWaiting };
-      this.#queue.add(registrations.keys());
+      void this.#queue.add(registrations.keys());
     });
   }
 
@@ -244,24 +239,15 @@ export class Announcer {
     return this.#isClosing || this.#withdrawals.has(id);
   }
 
-  async #send(id: ContactId, signal: Abortable): Promise<AckLevel> {
+  /** Announces and withdrawals are placed separately, because withdrawals go to more nodes. */
+  #send(ids: readonly ContactId[], onSent: OnSent, signal: Abortable): Promise<unknown> {
     const { publisher } = this.#deps;
-    if (!this.#shouldSendWithdrawal(id)) return publisher.announce(id, signal);
-    const withdrawal = this.pendingWithdrawal(id);
-    return withdrawal === undefined ? 'none' : publisher.withdraw(withdrawal, signal);
-  }
-
-  /** Sends many ids. Announces and withdrawals get separate sweeps, because withdrawals go to more nodes. */
-  #sweep(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<unknown> {
-    const { publisher } = this.#deps;
-    const idsToAnnounce = ids.filter((id) => !this.#shouldSendWithdrawal(id));
-    const idsToWithdraw = ids.filter((id) => this.#shouldSendWithdrawal(id));
-    const withdrawalOf = (id: ContactId) => this.pendingWithdrawal(id);
+    const { withdrawn, announced } = Object.groupBy(ids, (id) =>
+      this.#shouldSendWithdrawal(id) ? 'withdrawn' : 'announced',
+    );
     return Promise.allSettled([
-      idsToAnnounce.length > 0 ? publisher.announceMany(idsToAnnounce, onSwept, signal) : undefined,
-      idsToWithdraw.length > 0
-        ? publisher.withdrawMany(withdrawalOf, idsToWithdraw, onSwept, signal)
-        : undefined,
+      announced && publisher.announce(announced, onSent, signal),
+      withdrawn && publisher.withdraw(withdrawn, (id) => this.pendingWithdrawal(id), onSent, signal),
     ]);
   }
 
@@ -290,9 +276,8 @@ export class Announcer {
     // The id was queued again meanwhile, so leave the decision until that send has finished.
     if (this.#queue.has(id)) return;
     if (!this.#isClosing && ackLevel !== 'enough') {
-      // Whatever the real ack level was, pass 'few', which makes the schedule retry with exponential backoff. We
-      // stop retrying once the delay has grown back to the normal republish period.
-      this.#schedule.set(id, 'few', limits.registrationMs);
+      // We stop retrying once the delay has grown back to the normal republish period.
+      this.#schedule.set(id, ackLevel, limits.registrationMs);
       const hasRetriesLeft = this.#schedule.isBackingOff(id);
       if (hasRetriesLeft) return;
     }

@@ -1,6 +1,8 @@
 import type { ElapsedClock } from '../../../base/runtime/elapsed-clock.ts';
+import type { SessionPool } from '../../../net/session/session-pool.ts';
 import type { Bridges } from '../../kademlia/bridges/bridges.ts';
 import type { Bootstrap } from '../../kademlia/join/bootstrap.ts';
+import type { Peers } from '../../kademlia/join/peers.ts';
 import type { SelfLookup } from '../../kademlia/join/self-lookup.ts';
 import type { Majority } from '../../kademlia/majority/majority.ts';
 import type { Notices } from '../confirm/notices.ts';
@@ -17,6 +19,8 @@ export interface RegistrarDeps extends NodeDeps {
     'state' | 'wasJoined' | 'isGuest' | 'census' | 'hasOtherSeeds' | 'seedSummary'
   >;
   readonly majority: Pick<Majority, 'isAlone'>;
+  readonly pool: Pick<SessionPool, 'get'>;
+  readonly peers: Pick<Peers, 'startNodes'>;
   readonly selfLookup: Pick<SelfLookup, 'runNow'>;
   readonly notices: Pick<Notices, 'notifyLoser'>;
   readonly handoff?: Pick<Handoff, 'shareSender'> | undefined;

@@ -8,17 +8,13 @@
 
 import { Refusal } from '../../../base/errors.ts';
 import type { ContactId } from '../../../base/id/contact-id.ts';
-import { limits } from '../../../base/limits.ts';
 import { LazyMap } from '../../../base/runtime/lazy-map.ts';
 import { differOnlyInRelays } from '../../../base/wire/addresses.ts';
 import { EncodedContact } from '../../../base/wire/contact-codec.ts';
-import { framesOf } from '../../../base/wire/frames.ts';
 import { copyOfJson, isSameJson } from '../../../base/wire/json.ts';
 import type { Relays } from '../relay/relays.ts';
 import type { ContactBuilder } from './contact-builder.ts';
 import type { RegistrarDeps } from './deps.ts';
-
-type ContactOf = (id: ContactId) => EncodedContact | undefined;
 
 export class RelayedEntities {
   readonly #deps: RegistrarDeps;
@@ -124,21 +120,6 @@ export class RelayedEntities {
     movedContact.stamp = ourContact.stamp;
     this.#deps.contacts.replaceRegistration(movedContact);
     return movedContact;
-  }
-
-  /** Our contacts, in batches that each fit into one request. Stops at the number that a relay will store. */
-  batches(contactOf: ContactOf): Iterable<readonly EncodedContact[]> {
-    return framesOf(this.#contactsUpToRelayLimit(contactOf));
-  }
-
-  *#contactsUpToRelayLimit(contactOf: ContactOf): Iterable<EncodedContact> {
-    let count = 0;
-    for (const id of this.#inputs.keys()) {
-      const ourContact = contactOf(id);
-      if (ourContact === undefined) continue;
-      if (++count > limits.relayedIdsPerSession) return;
-      yield ourContact;
-    }
   }
 
   /** Whether holders would ignore this version as a replay if we sent it again. Runs their check locally. */

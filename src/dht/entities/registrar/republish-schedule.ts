@@ -1,8 +1,8 @@
 // The timers of republishing (republish-triggers.ts has the events). After each announce, the next is due:
 // - normally after limits.republishMs (20 minutes), or sooner so that a contact is sent at least three times
 //   in its lifetime;
-// - after 9 seconds, if it has reached too few holders. The holders are then chosen anew. While some of them respond, that
-//   delay doubles each time, because the others may be out of reach for good.
+// - sooner, if it has reached no holder or too few. The holders are then chosen anew. That delay doubles each time, because
+//   they may be out of reach for good.
 
 import type { Runtime } from '../../../base/contracts/runtime.ts';
 import type { ContactId } from '../../../base/id/contact-id.ts';
@@ -10,12 +10,12 @@ import { limits } from '../../../base/limits.ts';
 import type { Alarm, Alarms } from '../../../base/runtime/alarms.ts';
 import { LazyMap } from '../../../base/runtime/lazy-map.ts';
 import { jittered } from '../../../base/runtime/random.ts';
+import type { AckLevel } from './books/placement.ts';
 import { DueList } from './due-list.ts';
-import type { AckLevel } from './publish/acks.ts';
 import type { Publisher } from './publish/publisher.ts';
 
-/** The first delay after too few holders have acknowledged: 20 minutes halved 7 times, or about 9 seconds. */
-const FIRST_BACKOFF_HALVINGS = 7;
+/** The first delay after a send that has reached too few holders, as halvings of 20 minutes: about 0.3 and 9 seconds. */
+const FIRST_BACKOFF_HALVINGS = { none: 12, few: 7, enough: 0 };
 const JITTER = 0.1;
 /** How many ids are queued for sending in one turn of the event loop. A million would block it for a second. */
 export const BATCH_SIZE = 8_192;
@@ -25,7 +25,8 @@ const MAX_EARLY_FRACTION = 0.25;
 export interface RepublishScheduleDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
-  readonly publisher: Pick<Publisher, 'isWorthSweeping'>;
+  readonly publisher: Pick<Publisher, 'isWorthBatching'>;
+  readonly registrations: { has(id: ContactId): boolean };
   readonly onDue: (ids: readonly ContactId[]) => void;
 }
 
@@ -87,10 +88,11 @@ export class RepublishSchedule {
 
   /** Returns how many times to halve the republish period for the id's next delay. */
   #advanceBackoff(id: ContactId, ackLevel: AckLevel, normalHalvings: number): number {
-    if (ackLevel === 'none') return Math.max(normalHalvings, FIRST_BACKOFF_HALVINGS);
     // One halving fewer doubles the delay.
-    const backoffHalvings = (this.#backoffs.get(id) ?? FIRST_BACKOFF_HALVINGS + 1) - 1;
-    const halvings = ackLevel === 'enough' ? normalHalvings : Math.max(normalHalvings, backoffHalvings);
+    const doubled = Math.min((this.#backoffs.get(id) ?? Infinity) - 1, FIRST_BACKOFF_HALVINGS[ackLevel]);
+    // A contact that no holder has must not wait long.
+    const least = ackLevel === 'none' && this.#deps.registrations.has(id) ? FIRST_BACKOFF_HALVINGS.few : 0;
+    const halvings = Math.max(normalHalvings, doubled, least);
     if (halvings > normalHalvings) this.#backoffs.set(id, halvings);
     else this.#backoffs.delete(id);
     return halvings;
@@ -121,7 +123,7 @@ export class RepublishSchedule {
   #takeDue(): ContactId[] {
     const now = this.#deps.runtime.now();
     const willSendInBulk =
-      this.#wasBatchFull || this.#deps.publisher.isWorthSweeping(this.#countDueSoon(now));
+      this.#wasBatchFull || this.#deps.publisher.isWorthBatching(this.#countDueSoon(now));
     const dueIds = this.#takeBatch({ maxIds: BATCH_SIZE, dueBy: now, includesDueSoon: willSendInBulk });
     this.#wasBatchFull = dueIds.length === BATCH_SIZE;
     return dueIds;

@@ -9,6 +9,7 @@ import { LazyMap } from '../../../base/runtime/lazy-map.ts';
 import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
 import type { Session } from '../../../net/session/session.ts';
 import { TokenBuckets } from '../../../net/session/token-buckets.ts';
+import type { Change } from '../../entities/registrar/books/receipt.ts';
 
 /** The rate limit of each host. It is keyed by node id, so a host that reconnects gets no new tokens. */
 const RATE_PER_HOST = {
@@ -22,13 +23,12 @@ export interface ForwarderDeps {
   readonly randomBytes: (count: number) => Uint8Array;
   /** Whether this node knows nodes that the host cannot dial. */
   readonly knowsNodesUnreachableBy: (host: Session) => boolean;
-  /** Sends the contact to its holders. Rejects if none answers. */
-  readonly announce: (contact: EncodedContact, host: ContactId) => Promise<unknown>;
-  readonly withdraw: (contact: EncodedContact, host: ContactId) => Promise<unknown>;
+  /** Sends the contact or the withdrawal to its holders. Never rejects. */
+  readonly place: (change: Change, contact: EncodedContact, host: ContactId) => Promise<unknown>;
 }
 
 interface Update {
-  readonly type: 'announced' | 'withdrawn';
+  readonly type: Change;
   readonly contact: EncodedContact;
   readonly hostId: ContactId;
 }
@@ -132,18 +132,12 @@ export class Forwarder {
 
   async #send(update: Update): Promise<void> {
     const { type, contact, hostId } = update;
-    const { announce, withdraw } = this.#deps;
     this.#sendingCount++;
     this.#inFlight.set(contact.id, update);
-    try {
-      await (type === 'announced' ? announce(contact, hostId) : withdraw(contact, hostId));
-    } catch {
-      // No retry is needed: the host republishes, and a withdrawn contact expires.
-    } finally {
-      this.#sendingCount--;
-      if (this.#inFlight.get(contact.id) === update) this.#inFlight.delete(contact.id);
-      this.#sendWaiting();
-    }
+    await this.#deps.place(type, contact, hostId);
+    this.#sendingCount--;
+    if (this.#inFlight.get(contact.id) === update) this.#inFlight.delete(contact.id);
+    this.#sendWaiting();
   }
 
   /** Appends the update to its host's queue, and drops any earlier update of the same id from that queue. */

@@ -2,9 +2,8 @@ import { expect } from 'chai';
 import type { ContactId } from '../../../../src/base/id/contact-id.ts';
 import { limits } from '../../../../src/base/limits.ts';
 import { abortable } from '../../../../src/base/runtime/abort.ts';
-import { Alarms } from '../../../../src/base/runtime/alarms.ts';
 import { AnnounceQueue } from '../../../../src/dht/entities/registrar/announce-queue.ts';
-import type { AckLevel } from '../../../../src/dht/entities/registrar/publish/acks.ts';
+import type { AckLevel } from '../../../../src/dht/entities/registrar/books/placement.ts';
 import { VirtualRuntime } from '../../../../src/testing/virtual-runtime.ts';
 import { whenDone } from '../../../support/callers.ts';
 import { idOf } from '../../../support/ids.ts';
@@ -27,23 +26,18 @@ class Fixture {
   hasNodes = true;
   readonly queue = new AnnounceQueue({
     runtime: this.runtime,
-    alarms: new Alarms(this.runtime),
-    send: async (id) => {
-      this.told.push(id);
-      await this.runtime.sleep(10);
-      return 'enough';
-    },
-    sweep: async (ids, onSwept) => {
-      this.sweeps.push(ids);
-      await this.runtime.sleep(SWEEP_MS);
-      onSwept(ids.slice(0, 1), 'enough');
-      onSwept(ids.slice(1, 2), 'none');
-      if (this.isGivenUp) throw new Error('given up');
-      onSwept(ids.slice(2), 'enough');
+    send: async (ids, onSent) => {
+      if (ids.length === 1) this.told.push(...ids);
+      else this.sweeps.push(ids);
+      await this.runtime.sleep(ids.length === 1 ? 10 : SWEEP_MS);
+      for (const [index, id] of ids.entries()) {
+        if (index === 2 && this.isGivenUp) throw new Error('given up');
+        onSent(id, index === 1 ? 'none' : 'enough');
+      }
     },
     publisher: {
       isShareable: () => false,
-      isWorthSweeping: (count) => count > limits.announcesAtOnce,
+      isWorthBatching: (count) => count > limits.announcesAtOnce,
       hasNodes: () => this.hasNodes,
     },
     onDone: (id, ackLevel) => {
@@ -74,16 +68,6 @@ describe('AnnounceQueue', () => {
     expect([fixture.sweeps, fixture.told]).to.deep.equal([[fixture.ids], []]);
   });
 
-  it('delays a sweep while thousands of ids keep arriving', async () => {
-    const fixture = new Fixture();
-    for (let i = 0; i < 5; i++) {
-      fixture.queue.add(Array.from({ length: 2_000 }, (_, j) => idOf(`entity-${i}-${j}`)));
-      await fixture.runtime.advance(40);
-    }
-    await fixture.runtime.advance(SWEEP_MS);
-    expect(fixture.sweeps.map(({ length }) => length)).to.deep.equal([10_000]);
-  });
-
   it('reports the ack level of each id', async () => {
     const fixture = new Fixture();
     await fixture.runtime.run(fixture.joinAll());
@@ -112,13 +96,11 @@ describe('AnnounceQueue', () => {
       let told = 0;
       const queue = new AnnounceQueue({
         runtime,
-        alarms: new Alarms(runtime),
-        send: (_id, signal) => {
+        send: (_ids, _onSent, signal) => {
           told++;
           return abortable(new Promise(() => {}), signal);
         },
-        sweep: async () => {},
-        publisher: { isShareable: () => false, isWorthSweeping: () => false, hasNodes: () => true },
+        publisher: { isShareable: () => false, isWorthBatching: () => false, hasNodes: () => true },
         onDone: () => {},
       });
       const outdated = addAndWait(queue, idOf('a'));

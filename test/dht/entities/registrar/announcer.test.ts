@@ -4,7 +4,7 @@ import { limits } from '../../../../src/base/limits.ts';
 import { Alarms } from '../../../../src/base/runtime/alarms.ts';
 import type { EncodedContact } from '../../../../src/base/wire/contact-codec.ts';
 import { Announcer } from '../../../../src/dht/entities/registrar/announcer.ts';
-import type { AckLevel } from '../../../../src/dht/entities/registrar/publish/acks.ts';
+import type { AckLevel } from '../../../../src/dht/entities/registrar/books/placement.ts';
 import { VirtualRuntime } from '../../../../src/testing/virtual-runtime.ts';
 import { whenDone } from '../../../support/callers.ts';
 import { encodedOf } from '../../../support/contacts.ts';
@@ -49,32 +49,25 @@ class Announcing {
       size: 1,
     },
     publisher: {
-      announce: async (id) => {
-        this.announced.push([id, this.runtime.now() - this.startMs]);
-        this.mostAtOnce = Math.max(this.mostAtOnce, ++this.running);
-        await this.runtime.sleep(this.announceMs);
-        this.running--;
-        return this.ackLevel;
-      },
       hasNodes: () => this.hasNodes,
       isShareable: () => false,
-      isWorthSweeping: (count) => count >= this.sweptFrom,
-      announceMany: async (ids, onSwept) => {
-        this.sweeps.push(ids.length);
+      isWorthBatching: (count) => count >= this.sweptFrom,
+      map: { doubt() {} },
+      announce: async (ids, onSent) => {
+        const ms = ids.length > 1 ? this.sweepMs : this.announceMs;
+        if (ids.length > 1) this.sweeps.push(ids.length);
         for (const id of ids) this.announced.push([id, this.runtime.now() - this.startMs]);
-        if (this.sweepMs > 0) await this.runtime.sleep(this.sweepMs);
-        onSwept(ids, this.ackLevel);
+        this.mostAtOnce = Math.max(this.mostAtOnce, ++this.running);
+        if (ms > 0) await this.runtime.sleep(ms);
+        this.running--;
+        for (const id of ids) onSent(id, this.ackLevel);
       },
-      withdraw: async (contact) => {
-        this.told.push(contact);
-        await this.runtime.sleep(10);
-        return this.ackLevel;
-      },
-      withdrawMany: async (contactOf, ids, onSwept) => {
-        this.sweeps.push(ids.length);
-        await this.runtime.sleep(10);
-        for (const id of ids) this.told.push(...[contactOf(id) ?? []].flat());
-        onSwept(ids, this.ackLevel);
+      withdraw: async (ids, withdrawalOf, onSent) => {
+        if (ids.length > 1) this.sweeps.push(ids.length);
+        if (ids.length > 1) await this.runtime.sleep(10);
+        for (const id of ids) this.told.push(...[withdrawalOf(id) ?? []].flat());
+        if (ids.length === 1) await this.runtime.sleep(10);
+        for (const id of ids) onSent(id, this.ackLevel);
       },
     },
   });
@@ -172,12 +165,13 @@ describe('Announcer', () => {
     it('enqueues tens of thousands in batches, and sweeps them together', async () => {
       const announcing = new Announcing();
       announcing.sweptFrom = 100;
+      announcing.sweepMs = 100;
       const ids = Array.from({ length: 20_000 }, (_, i) => idOf(`n${i}`));
       await announcing.runtime.run(Promise.all(ids.map((id) => announceAt(announcing.announcer, id))));
       await announcing.runtime.advance(1.2 * limits.republishMs);
       announcing.announcer.republishAll();
       await announcing.runtime.advance(12 * SECOND);
-      expect(announcing.sweeps.slice(1)).to.deep.equal([ids.length, ids.length]);
+      expect(announcing.sweeps.slice(1)).to.deep.equal([8_192, ids.length - 8_192, ids.length]);
     });
 
     it('republishes a few ids one by one, each at its own time', async () => {
@@ -237,15 +231,16 @@ describe('Announcer', () => {
   });
 
   context('when no holder acknowledges', () => {
-    it('resolves, and announces again after 9 s', async () => {
+    it('resolves, and announces again soon, and then every 9 s', async () => {
       const announcing = new Announcing();
       announcing.ackLevel = 'none';
       await announcing.announce('a');
       await announcing.runtime.advance(60 * SECOND);
       const times = announcing.timesOf('a');
-      expect(times.length).to.be.within(6, 8);
-      for (const [i, at] of times.slice(1).entries())
-        expect(at - (times[i] ?? 0)).to.be.within(8_400, 10_400);
+      expect(times[1]).to.be.below(500);
+      expect(times.length).to.be.within(10, 12);
+      for (const [i, at] of times.slice(6).entries())
+        expect(at - (times[i + 5] ?? 0)).to.be.within(8_400, 10_400);
     });
 
     it('retries although other ids are due much later', async () => {
@@ -470,12 +465,14 @@ describe('Announcer, with withdrawals', () => {
     it(`repeats within seconds, then with backoff, if ${ackLevel} have acknowledged`, async () => {
       const announcing = new Announcing(limits.announcesAtOnce + 1);
       const { announcer, told, runtime } = announcing;
+      announcing.unregistered.add(idOf('a'));
       announcing.ackLevel = ackLevel;
       await runtime.run(withdrawAt(announcer, encodedOf('a')));
       await runtime.advance(12_000);
-      expect(told).to.have.length(2);
+      const early = ackLevel === 'none' ? 5 : 0;
+      expect(told.length - early).to.be.within(1, 2);
       await runtime.advance(limits.registrationMs);
-      expect(told).to.have.length.within(7, 8);
+      expect(told.length - early).to.be.within(7, 8);
       expect([announcer.sizes().withdrawals, runtime.pendingTimers]).to.deep.equal([0, 0]);
     });
 

@@ -33,8 +33,7 @@ class StubbedRelay {
     alarms: new Alarms(this.runtime),
     randomBytes: (count) => this.runtime.randomBytes(count),
     knowsNodesUnreachableBy: () => this.beyond.is,
-    announce: ({ bytes }) => this.#tell(`+${nameIn(bytes)}`),
-    withdraw: ({ bytes }) => this.#tell(`-${nameIn(bytes)}`),
+    place: (change, { bytes }) => this.#tell(`${change === 'announced' ? '+' : '-'}${nameIn(bytes)}`),
   });
 
   async #tell(what: string): Promise<void> {
@@ -42,7 +41,6 @@ class StubbedRelay {
     this.most = Math.max(this.most, ++this.atOnce);
     await this.runtime.sleep(this.tellMs);
     this.atOnce--;
-    throw new DisgoverError('NO_NODES', 'nobody heard');
   }
 }
 

@@ -19,11 +19,7 @@ function announced() {
     contacts,
     arbitration,
     now: () => runtime.now(),
-    outboxes: {
-      record: () => {},
-      addForHostOf: (contact) => toHosts.push(contact),
-      flush: async () => {},
-    },
+    books: { addForHostOf: (contact) => toHosts.push(contact) },
     holderCount: () => 4,
     onBadAnswer: () => {},
     admission: undefined,
