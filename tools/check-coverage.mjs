@@ -13,9 +13,8 @@ const strict = new Set([
   'src/dht/arbitration',
   'src/dht/kademlia/lookup',
   'src/dht/kademlia/routing',
-  'src/dht/entities/find',
+  'src/dht/entities/reader',
   'src/dht/entities/contacts',
-  'src/dht/entities/confirm',
 ]);
 
 /** Files with only types have no code to cover. Browser versions have code, and run only in the bundle. */

@@ -1,4 +1,4 @@
-import type { Caller } from '../../src/dht/entities/registrar/announce-queue.ts';
+import type { Caller } from '../../src/dht/entities/host/announce-queue.ts';
 
 /** Settles as the caller that `wait` is given. */
 export function whenDone(wait: (caller: Caller) => void): Promise<void> {

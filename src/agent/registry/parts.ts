@@ -8,7 +8,7 @@ import { limits } from '../../base/limits.ts';
 import { EncodedContact } from '../../base/wire/contact-codec.ts';
 import { canonicalJsonWithout } from '../../base/wire/json.ts';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.ts';
-import { contains } from '../../dht/entities/registrar/contact-match.ts';
+import { contains } from '../../dht/entities/host/contact-match.ts';
 import { type Contact, DisgoverError } from '../../index.ts';
 import { contributorsOf, type Sharing } from './clients.ts';
 import { type Given, nextVersion, versionAfter } from './contact-versions.ts';

@@ -4,7 +4,7 @@ import type { Admission } from '../arbitration/admission.ts';
 import type { Arbitration } from '../arbitration/arbitrate.ts';
 import type { KademliaDeps } from '../kademlia/deps.ts';
 import type { Contacts } from './contacts/contacts.ts';
-import type { Finder } from './find/find.ts';
+import type { Finder } from './reader/find.ts';
 
 export interface NodeDeps extends KademliaDeps {
   readonly arbitration: Arbitration;

@@ -4,7 +4,7 @@
 import type { EncodedContact } from '../../base/wire/contact-codec.ts';
 import type { FindNode, Nodes } from '../../base/wire/messages.ts';
 import type { Session } from '../../net/session/session.ts';
-import type { Registrar } from '../entities/registrar/registrar.ts';
+import type { Registrar } from '../entities/host/registrar.ts';
 
 export interface ClientOnlyDeps {
   readonly registrar: Pick<Registrar, 'replaceClosingRelay'>;

@@ -12,7 +12,7 @@
 // includes our contact, and never displaces it.
 //
 // Invariant: a registration gets the `displaced` event exactly when a confirmation moves it to `displaced`. The event
-// also fires for a contact that is never registered because another key has its name (`registrar/signed-names.ts`).
+// also fires for a contact that is never registered because another key has its name (`host/signed-names.ts`).
 
 import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
 import type { Copy } from './copy.ts';

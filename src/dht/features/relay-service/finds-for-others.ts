@@ -7,7 +7,7 @@ import { type Abortable, AbortScope } from '../../../base/runtime/abort.ts';
 import { LazyMap } from '../../../base/runtime/lazy-map.ts';
 import type { Freshness } from '../../../base/wire/messages.ts';
 import type { Session } from '../../../net/session/session.ts';
-import type { ReadOptions } from '../../entities/find/reads.ts';
+import type { ReadOptions } from '../../entities/reader/reads.ts';
 import { partsOfType } from '../../seed.ts';
 
 export type FindForOther = Freshness & Pick<ReadOptions, 'onLease'>;

@@ -9,7 +9,7 @@ import { LazyMap } from '../../../base/runtime/lazy-map.ts';
 import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
 import type { Session } from '../../../net/session/session.ts';
 import { TokenBuckets } from '../../../net/session/token-buckets.ts';
-import type { Change } from '../../entities/registrar/books/receipt.ts';
+import type { Change } from '../../entities/host/books/receipt.ts';
 
 /** The rate limit of each host. It is keyed by node id, so a host that reconnects gets no new tokens. */
 const RATE_PER_HOST = {

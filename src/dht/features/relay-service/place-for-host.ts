@@ -6,11 +6,11 @@ import type { ContactId } from '../../../base/id/contact-id.ts';
 import { AbortScope } from '../../../base/runtime/abort.ts';
 import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
 import type { NodeDeps } from '../../entities/deps.ts';
-import { Book } from '../../entities/registrar/books/book.ts';
-import type { ChoosingDeps } from '../../entities/registrar/books/deps.ts';
-import { aimAtFirst, type Job, Placement } from '../../entities/registrar/books/placement.ts';
-import type { Change } from '../../entities/registrar/books/receipt.ts';
-import type { Registrar } from '../../entities/registrar/registrar.ts';
+import { Book } from '../../entities/host/books/book.ts';
+import type { ChoosingDeps } from '../../entities/host/books/deps.ts';
+import { aimAtFirst, type Job, Placement } from '../../entities/host/books/placement.ts';
+import type { Change } from '../../entities/host/books/receipt.ts';
+import type { Registrar } from '../../entities/host/registrar.ts';
 
 export interface PlaceForHostDeps extends ChoosingDeps, Pick<NodeDeps, 'findNode'> {
   readonly registrar: Pick<Registrar, 'holderMap'>;

@@ -7,7 +7,7 @@
 import type { ContactId } from '../../../../base/id/contact-id.ts';
 import { limits } from '../../../../base/limits.ts';
 import { LazyMap } from '../../../../base/runtime/lazy-map.ts';
-import type { Lease } from '../../find/lease.ts';
+import type { Lease } from '../../reader/lease.ts';
 import type { Reader } from './reader.ts';
 import type { State } from './state.ts';
 import type { UsedHost } from './used-hosts.ts';

@@ -1,4 +1,4 @@
-// The holder's side of notices; `find/leases.ts` has the design. A holder remembers the readers that have asked about an id: that is a
+// The holder's side of notices; `reader/leases.ts` has the design. A holder remembers the readers that have asked about an id: that is a
 // grant. When the id's state changes, or one of its hosts comes into doubt, it tells each of these readers once, and forgets them.
 //
 // Invariant: a response causes at most one notice, and an id that nobody uses causes no check.
@@ -16,8 +16,8 @@ import type { Session } from '../../../../net/session/session.ts';
 import { times } from '../../../times.ts';
 import { isHostCopy } from '../../contacts/copy.ts';
 import type { NodeDeps } from '../../deps.ts';
-import { type Lease, OWN_REPLICAS, type Source } from '../../find/lease.ts';
-import type { Leases } from '../../find/leases.ts';
+import { type Lease, OWN_REPLICAS, type Source } from '../../reader/lease.ts';
+import type { Leases } from '../../reader/leases.ts';
 import { type Entry, type Grant, Grants } from './grants.ts';
 import { type Backlog, type Reader, RemoteReader } from './reader.ts';
 import { isSameState, type State, stateOf } from './state.ts';

@@ -1,5 +1,5 @@
 // Checks the hosts of the ids that readers use. A host that loses power breaks no connection, so only a check can notice that.
-// The result goes to `confirm/doubts.ts`, and from there to the readers.
+// The result goes to `contacts/confirm/doubts.ts`, and from there to the readers.
 //
 // Invariant: one check serves all ids and all readers of a host.
 
@@ -8,7 +8,7 @@ import { limits } from '../../../../base/limits.ts';
 import { LazyMap } from '../../../../base/runtime/lazy-map.ts';
 import type { RoundTrip } from '../../../../net/session/round-trip.ts';
 import { times } from '../../../times.ts';
-import type { HostChecks } from '../../confirm/host-checks.ts';
+import type { HostChecks } from '../../contacts/confirm/host-checks.ts';
 import { type HostCopy, isHostCopy, isUsableUnasked, processKeyOf } from '../../contacts/copy.ts';
 import type { NodeDeps } from '../../deps.ts';
 
