@@ -7,6 +7,7 @@ const benchmarks: Cases = {
   gate: () => import('./gate/main.ts'),
   micro: () => import('./micro/main.ts'),
   announce: () => import('./announce/main.ts'),
+  writes: () => import('./writes/main.ts'),
   rpc: () => import('./rpc/main.ts'),
   dead: () => import('./dead/main.ts'),
   start: () => import('./start/main.ts'),
