@@ -101,7 +101,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     checkOptionNames('gone', how, ['isSilent']);
     const { isSilent = false } = how;
     checkType('isSilent', isSilent, 'boolean');
-    const { routing, contacts, liveness, majority, options } = this.#engine;
+    const { routing, contacts, liveness, majority } = this.#engine;
     const node = EncodedContact.from(contact);
     const counts =
       routing.storedContactOf(node) !== undefined ||
@@ -110,7 +110,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     routing.onGoodbye(node);
     // A cluster also declares its members dead if a firewall rejects all our connections. So that verdict is no
     // better evidence than a refused connection.
-    if (isSilent && !wasSurelyGone) liveness.markGone(node, options.runtime.now());
+    if (isSilent && !wasSurelyGone) liveness.report(node, { type: 'refused' });
     contacts.onHostDied(node);
     // The member may have restarted as a plain node, which answers, but never tells the cluster that it lives.
     if (isSilent && counts)

@@ -14,7 +14,7 @@ describe('a node that has said goodbye', () => {
       const runtime = new VirtualRuntime();
       const [liveness, node] = [new Liveness(runtime), encodedNodeOf('peer')];
       liveness.track(node);
-      liveness.markGone(node);
+      liveness.report(node, { type: 'left' });
       await runtime.advance(afterMs);
       liveness.recordFailure(node, new DisgoverError('TIMEOUT', 'no response'), isInTable);
       expect([liveness.isSurelyGone(node), liveness.isSilent(node)]).to.deep.equal([isGone, !isGone]);

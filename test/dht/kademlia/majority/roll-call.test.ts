@@ -33,7 +33,7 @@ describe('a roll call', () => {
   });
 
   it('misses a skipped holder even if it recovers, but not one that is gone or long silent', () => {
-    for (const i of [1, 2, 3]) liveness.recordReportedSilence(at(i));
+    for (const i of [1, 2, 3]) liveness.report(at(i), { type: 'reportedSilent' });
     const rollCall = rollCallOf([5, 6]);
     liveness.recordResponse(at(1), now);
     liveness.recordGoodbye(at(2));
