@@ -1,5 +1,8 @@
 // What a node knows about whether a host runs, and the one function that changes it. `hosts.ts` keeps the result.
 //
+// A *doubt* comes first: a session has ended, another node has taken the address, or a response is late. The host must then confirm
+// its copies again, however young those are. A doubt is no verdict, since proxies hang up too. Only failed checks make a host *absent*:
+//
 //            a check fails            a check fails 30 s later
 //   living ----------------> silent --------------------------> givenUp
 //
@@ -7,13 +10,27 @@
 // contacts of a silent host, because one failed check does not tell a crash from a short outage. The other three have *ended*.
 //
 // Invariant: any response makes a host living again. So does an announce, unless the host is dead: it may have been sent before
-// that verdict. Another holder's word can begin a silence, but changes none that this node knows of.
+// that verdict. Each of its copies stays in doubt until it is confirmed. Another holder's word can begin a silence, but changes none
+// that this node knows of.
 
 import { limits } from '../../../base/limits.ts';
 import { times } from '../../times.ts';
 import type { HostCopy } from './copy.ts';
 
-/** The standing of a host that is not known to live. */
+/** A living host that nobody doubts has neither part. */
+export interface Standing {
+  readonly doubt?: Doubt | undefined;
+  readonly absence?: Absence | undefined;
+}
+
+export interface Doubt {
+  readonly since: number;
+  /** A host that closes without a withdrawal wants its earlier copies served while it restarts. -Infinity without a goodbye. */
+  readonly goodbyeAt: number;
+  /** Whether its last check got no response in time. Readers have then been told that it is silent. */
+  readonly isLate: boolean;
+}
+
 export interface Absence {
   readonly type: 'silent' | 'givenUp' | 'exited' | 'dead';
   readonly since: number;
@@ -23,9 +40,7 @@ export interface Absence {
   readonly failedAt: number;
 }
 
-export type Standing = typeof LIVING | Absence;
-
-export interface FailedCheck {
+interface FailedCheck {
   readonly type: 'failed';
   readonly askedAt: number;
   /** Whether the host's own address has refused the connection. */
@@ -37,37 +52,66 @@ export interface FailedCheck {
 }
 
 export type News =
-  | { readonly type: 'responded' | 'announced' }
+  | { readonly type: 'linkEnded' | 'goodbye' | 'late' }
+  /** A restarted host lacks an id so far. That is no silence, because it may confirm its other ids. */
+  | { readonly type: 'starting' }
+  | { readonly type: 'responded'; readonly askedAt: number }
+  | { readonly type: 'announced' }
   | FailedCheck
   /** Another holder has handed over a copy, and has found its host silent for this long. */
   | { readonly type: 'handedOver'; readonly silentMs: number }
   | { readonly type: 'declaredDead' };
 
-export const LIVING = Object.freeze({ type: 'living' } as const);
-
 export function transition(standing: Standing, news: News, now: number): Standing {
+  const { doubt, absence } = standing;
   switch (news.type) {
+    case 'linkEnded':
+      return { absence, doubt: renewed(doubt, now) };
+    case 'goodbye':
+      return { absence, doubt: { ...renewed(doubt, now), goodbyeAt: now } };
+    case 'late':
+      return { absence, doubt: { ...renewed(doubt, now), isLate: true } };
+    case 'starting':
+      return { absence, doubt: doubt ?? renewed(doubt, now) };
     case 'responded':
-      return LIVING;
+      return { doubt: afterResponse(doubt, news.askedAt) };
     case 'announced':
-      return standing.type === 'dead' ? standing : LIVING;
+      return { doubt: afterResponse(doubt, now), absence: absence?.type === 'dead' ? absence : undefined };
     case 'failed':
-      return afterFailure(standing, news, now);
+      return { doubt, absence: afterFailure(absence, news, now) };
     case 'handedOver':
-      return standing.type === 'living' ? silenceOf(now - news.silentMs, news.silentMs, -Infinity) : standing;
+      return { doubt, absence: absence ?? silenceOf(now - news.silentMs, news.silentMs, -Infinity) };
     case 'declaredDead':
-      return { type: 'dead', since: now, silentMs: times.silentNodeMs, failedAt: -Infinity };
+      return {
+        doubt,
+        absence: { type: 'dead', since: now, silentMs: times.silentNodeMs, failedAt: -Infinity },
+      };
   }
 }
 
-function afterFailure(standing: Standing, check: FailedCheck, now: number): Absence {
-  if (standing.type === 'dead') return { ...standing, failedAt: now };
-  const isOngoing = standing.type !== 'living' && standing.since >= (check.copy?.seenAt ?? -Infinity);
-  const since = isOngoing ? standing.since : startOfSilence(check, now);
-  const silentMs = Math.max(isOngoing ? standing.silentMs : 0, check.askedAt - since);
+/** Whether a holder may now say something else about the host's copies, so that their readers need a notice. */
+export function needsNotice(before: Standing, news: News, after: Standing): boolean {
+  if (news.type === 'linkEnded' || Boolean(before.doubt?.isLate) !== Boolean(after.doubt?.isLate))
+    return true;
+  return before.absence?.type === 'silent' && after.absence?.type === 'exited';
+}
+
+function renewed(doubt: Doubt | undefined, since: number): Doubt {
+  return { goodbyeAt: -Infinity, isLate: false, ...doubt, since };
+}
+
+/** A response that has come too late for its check changes nothing, or a slow host would cause two notices with each search. */
+function afterResponse(doubt: Doubt | undefined, askedAt: number): Doubt | undefined {
+  return doubt?.isLate && askedAt >= doubt.since ? { ...doubt, isLate: false } : doubt;
+}
+
+function afterFailure(absence: Absence | undefined, check: FailedCheck, now: number): Absence {
+  if (absence?.type === 'dead') return { ...absence, failedAt: now };
+  const ongoing = absence && absence.since >= (check.copy?.seenAt ?? -Infinity) ? absence : undefined;
+  const since = ongoing?.since ?? startOfSilence(check, now);
+  const silentMs = Math.max(ongoing?.silentMs ?? 0, check.askedAt - since);
   // Whatever takes a refused port later does not bring the process back.
-  const hasExited = check.hasExited || (isOngoing && standing.type === 'exited');
-  if (!hasExited) return silenceOf(since, silentMs, now);
+  if (!check.hasExited && ongoing?.type !== 'exited') return silenceOf(since, silentMs, now);
   return { type: 'exited', since, silentMs: Math.max(silentMs, times.silentNodeMs), failedAt: now };
 }
 

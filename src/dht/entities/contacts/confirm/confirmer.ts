@@ -22,8 +22,8 @@ import type { HostChecks } from './host-checks.ts';
 
 export interface ConfirmerDeps {
   readonly options: Pick<ResolvedOptions, 'runtime'>;
-  readonly contacts: Pick<Contacts, 'values'>;
-  readonly hostChecks: Pick<HostChecks, 'askWithin' | 'hasEnded' | 'doubts'>;
+  readonly contacts: Pick<Contacts, 'values' | 'hosts'>;
+  readonly hostChecks: Pick<HostChecks, 'askWithin' | 'hasEnded'>;
   readonly arbitration: Pick<Arbitration, 'isLeasedSet' | 'withAddressAmong'>;
   readonly extensions?: Pick<Extensions, 'reservedForAbsentHost'>;
 }
@@ -68,9 +68,9 @@ export class Confirmer {
 }
 
 /** A reader that accepts any age wants no host to be asked. */
-function mustAsk(copy: Copy, freshSince: number, { hostChecks }: ConfirmerDeps): boolean {
+function mustAsk(copy: Copy, freshSince: number, { contacts }: ConfirmerDeps): boolean {
   if (!isUsableUnasked(copy, freshSince)) return true;
-  return freshSince > -Infinity && isHostCopy(copy) && !copy.isListedSet && hostChecks.doubts.has(copy);
+  return freshSince > -Infinity && isHostCopy(copy) && !copy.isListedSet && contacts.hosts.isInDoubt(copy);
 }
 
 /** A merge keeps what departed hosts have added, but must not lead to them. */

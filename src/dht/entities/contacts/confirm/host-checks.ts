@@ -20,14 +20,12 @@ import {
   type Confirmation,
   type Copy,
   copyToStore,
+  type Host,
   type HostCopy,
   hasOwnAddress,
   hostKeyOf,
   isSeenAfter,
 } from '../copy.ts';
-import type { Host } from '../hosts.ts';
-import type { FailedCheck } from '../standing.ts';
-import { Doubts } from './doubts.ts';
 import { keepAsking, wouldDelayVerdict } from './keep-asking.ts';
 import { askAbout, askByDigests, HostUnreached, type QuestionDeps, SILENT } from './questions.ts';
 
@@ -64,7 +62,6 @@ const EXITED: Confirmation = Object.freeze({ type: 'silent', isRefused: true });
 const TRUSTED: Confirmation = Object.freeze({ type: 'trusted' });
 
 export class HostChecks {
-  readonly doubts = new Doubts(() => this.#now);
   readonly #deps: HostChecksDeps;
   // One queue for each host that is being asked, and so at most one for each copy at this node.
   readonly #queues = new LazyMap<string, HostQueue>();
@@ -108,9 +105,8 @@ export class HostChecks {
    */
   async askWithin(copy: HostCopy, waitMs: number, maxFailureAgeMs: number): Promise<Confirmation> {
     const confirmation = await this.#askUnlessFailed(copy, waitMs, maxFailureAgeMs);
-    if (confirmation.type !== 'silent') return confirmation;
-    if (confirmation.isStarting) this.doubts.onStarting(copy);
-    else this.doubts.onSilence(copy);
+    if (confirmation.type === 'silent')
+      this.#deps.contacts.hosts.report(copy, { type: confirmation.isStarting ? 'starting' : 'late' });
     return confirmation;
   }
 
@@ -146,7 +142,6 @@ export class HostChecks {
   /** @param linkedAt When the session of the announce began. */
   onAnnounced(copy: Host, linkedAt: number): void {
     this.#deps.contacts.hosts.report(copy, { type: 'announced' });
-    this.doubts.onResponse(copy);
     if (this.#queues.size > 0) this.#askAgainIfOvertaken(hostKeyOf(copy.contact, copy.host), linkedAt);
   }
 
@@ -166,9 +161,10 @@ export class HostChecks {
 
   /** The check of a lost link has been refused. Finds come in a crowd then, and need not wait for a dial of their own. */
   onRefused(host: Host, askedAt: number): void {
-    if (!this.doubts.isUnexplained(host)) return;
-    this.#reportFailure(host, { type: 'failed', askedAt, hasExited: true, goneMs: 0 });
-    this.doubts.onSilence(host);
+    const { hosts } = this.#deps.contacts;
+    if (hosts.doubtOf(host)?.goodbyeAt !== -Infinity) return;
+    hosts.report(host, { type: 'failed', askedAt, hasExited: true, goneMs: 0 });
+    hosts.report(host, { type: 'late' });
   }
 
   /** Nobody may ask about a crashed host again, but a store that fills up must know which hosts have ended. */
@@ -220,7 +216,8 @@ export class HostChecks {
         await this.#askAboutBatch(batch, queue.askedAt);
         const types = (await Promise.all(batch.map(({ promise }) => promise))).map(({ type }) => type);
         // A process that is starting says nothing about its predecessor.
-        if (types.some((type) => type !== 'silent')) this.#recordResponse(copy, queue.askedAt);
+        if (types.some((type) => type !== 'silent'))
+          this.#deps.contacts.hosts.report(copy, { type: 'responded', askedAt: queue.askedAt });
         // A new process at the host's address responds too, but gives no reason to trust the copies of the old one.
         const confirmed = types.includes('silent') ? undefined : batch[types.indexOf('confirmed')]?.copy;
         if (confirmed === undefined) continue;
@@ -262,11 +259,6 @@ export class HostChecks {
     resolve(confirmation);
   }
 
-  #recordResponse(copy: HostCopy, askedAt: number): void {
-    this.#deps.contacts.hosts.report(copy, { type: 'responded' });
-    this.doubts.onResponse(copy, askedAt);
-  }
-
   /** Turns a failed request into a result for its checks. Caches the result if the failure lies with the host. */
   #recordFailure(copy: HostCopy, error: unknown, askedAt: number): Confirmation {
     if (error instanceof DisgoverError) {
@@ -280,15 +272,8 @@ export class HostChecks {
     // A refused connection shows that the host has exited only if the address is its own, and not a relay's.
     const hasExited = provesExit(error) && hasOwnAddress(copy.contact);
     const goneMs = error instanceof HostUnreached ? error.goneMs : 0;
-    this.#reportFailure(copy, { type: 'failed', copy, askedAt, hasExited, goneMs });
+    this.#deps.contacts.hosts.report(copy, { type: 'failed', copy, askedAt, hasExited, goneMs });
     return hasExited ? EXITED : SILENT;
-  }
-
-  #reportFailure(host: Host, failure: FailedCheck): void {
-    const { hosts } = this.#deps.contacts;
-    const wasSilent = hosts.absenceOf(host)?.type === 'silent';
-    hosts.report(host, failure);
-    if (failure.hasExited && wasSilent) this.doubts.onChange(host.host);
   }
 }
 

@@ -54,10 +54,10 @@ export class Readers {
     this.#ownReader = { reach: undefined, notify: (id) => deps.leases.endAt(OWN_REPLICAS, [id]) };
     deps.contacts.held.onChange = (id) => this.endIfChanged(id);
     deps.contacts.registrations.onChange(({ id }) => this.endIfChanged(id));
-    deps.hostChecks.doubts.onChange = (host) => {
+    deps.contacts.hosts.onChange = (host) => {
       for (const entry of this.#grants.entriesOfHost(host)) this.#grants.end(entry);
     };
-    deps.hostChecks.doubts.onRegisteredAgain = (id) => this.#end(id);
+    deps.contacts.hosts.onRegisteredAgain = (id) => this.#end(id);
   }
 
   get bytes(): Pick<Grants, 'bytesOfFinds' | 'bytesOfWatches'> {
@@ -90,11 +90,11 @@ export class Readers {
    * the reader would otherwise wait for each holder's check in turn. A host that restarts would fail such a check, so its ids are exempt.
    */
   freshnessFor(id: ContactId, freshness: Freshness): Freshness {
-    const { contacts, hostChecks } = this.#deps;
+    const { contacts } = this.#deps;
     if (freshness.maxAgeMs > limits.cacheMs) return freshness;
     const copies = contacts.copiesOf(id);
     if (copies.length < 2 || copies.some((copy) => contacts.values.mayBeSet(copy))) return freshness;
-    if (copies.some((copy) => isHostCopy(copy) && hostChecks.doubts.isExpectedBack(copy))) return freshness;
+    if (copies.some((copy) => isHostCopy(copy) && contacts.hosts.isExpectedBack(copy))) return freshness;
     return { ...freshness, maxAgeMs: Math.min(freshness.maxAgeMs, times.checkRoundMs) };
   }
 

@@ -1,5 +1,5 @@
 // Checks the hosts of the ids that readers use. A host that loses power breaks no connection, so only a check can notice that.
-// The result goes to `contacts/confirm/doubts.ts`, and from there to the readers.
+// The result goes to `contacts/hosts.ts`, and from there to the readers.
 //
 // Invariant: one check serves all ids and all readers of a host.
 
@@ -14,7 +14,7 @@ import type { NodeDeps } from '../../deps.ts';
 
 export interface UsedHostsDeps extends Pick<NodeDeps, 'options' | 'self' | 'contacts'> {
   readonly roundTrip: Pick<RoundTrip, 'deadlineMs'>;
-  readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin' | 'doubts'>;
+  readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
 }
 
 /** One host of an id. */
@@ -37,9 +37,9 @@ export class UsedHosts {
 
   /** The id's hosts, except this node. They stay the same until the id changes, or one of them falls silent or returns. */
   hostsOf(id: ContactId): readonly UsedHost[] {
-    const { contacts, hostChecks, self } = this.#deps;
+    const { contacts, self } = this.#deps;
     const copies = contacts.copiesOf(id).filter(isHostCopy);
-    const living = copies.filter((copy) => !hostChecks.doubts.isSilent(copy));
+    const living = copies.filter((copy) => !contacts.hosts.doubtOf(copy)?.isLate);
     const value = contacts.values.arbitrate(living);
     const leaders = value?.isMerge ? living : living.filter((copy) => copy === value);
     const checkMs = leaders.length < living.length ? times.rivalledCheckMs : times.soleCheckMs;
@@ -70,7 +70,8 @@ export class UsedHosts {
     const { contacts, hostChecks, options } = this.#deps;
     const freshSince = options.runtime.now() - limits.cacheMs + times.watchRenewalMs / 2;
     for (const copy of contacts.held.copiesOf(id).filter(isHostCopy))
-      if (!isUsableUnasked(copy, freshSince) && !hostChecks.doubts.isSilent(copy)) void hostChecks.ask(copy);
+      if (!isUsableUnasked(copy, freshSince) && !contacts.hosts.doubtOf(copy)?.isLate)
+        void hostChecks.ask(copy);
   }
 
   dropExpired(): void {
