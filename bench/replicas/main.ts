@@ -3,12 +3,13 @@
 import { packagesOf } from '../../test/support/built/released.ts';
 import { printFigures, type Run } from '../../test/support/runs/figures.ts';
 import { record } from '../../test/support/runs/results.ts';
+import { counts } from './counts.ts';
 import type { Parameters } from './flags.ts';
 import { million } from './million.ts';
 import { repair } from './repair.ts';
 import { survival } from './survival.ts';
 
-const parts = { survival, repair, million };
+const parts = { survival, counts, repair, million };
 
 export { flags } from './flags.ts';
 
