@@ -85,6 +85,8 @@ describe('dead nodes that are silent', () => {
     const [refused, silent] = await measureHops({
       nodes: 40,
       k: 4,
+      // Parallel requests would hide most of the difference.
+      alpha: 1,
       lookups: 50,
       networks: 1,
       dead: 0.3,
