@@ -140,9 +140,10 @@ async function askDirectly(
 ) {
   if (!self.canDial(contact)) throw cannotDial('no address that this node can connect to');
   const addresses = addressesOf(contact);
-  // After a restart with a new key, each question to the old key would cost a failed handshake.
-  const isReplaced =
-    host !== self.contact.id && addresses.every((address) => (routing.lastIdAt(address) ?? host) !== host);
+  // After a restart with a new key, each question to the old key would cost a failed handshake, or join a dial that hangs.
+  const mayBeAt = (address: TransportInfo) =>
+    self.hasTransport(address.type) && (routing.lastIdAt(address) ?? host) === host;
+  const isReplaced = host !== self.contact.id && !addresses.some(mayBeAt);
   if (host === undefined || isReplaced) return client.confirm(addresses, ping);
   try {
     const hostNode = EncodedContact.from({ id: host, transport: addresses });
