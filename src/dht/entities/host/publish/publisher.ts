@@ -159,7 +159,7 @@ export class Publisher {
       { runtime: options.runtime, networkSize: routing.networkSize, signal },
       async (batch) => {
         const levels = await send(batch);
-        return levels.size === 0 || levels.values().some((level) => level !== 'none');
+        return levels.size === 0 || [...levels.values()].some((level) => level !== 'none');
       },
     );
   }
