@@ -5,7 +5,8 @@
 //
 // A silent peer may still be running behind a partition, so it counts towards majorities for 30 seconds. One that is gone does not.
 //
-// Invariant: any response makes a peer responsive again, and only proof of its exit (`evidence.ts`) makes it gone.
+// Invariant: a response makes a peer responsive again, and silence alone never makes it gone. That takes proof of its exit
+// (`evidence.ts`), the verdict of a cluster, or the lack of a shared transport.
 
 import { haveSameAddresses } from '../../../base/wire/addresses.ts';
 import type { EncodedContact } from '../../../base/wire/contact-codec.ts';

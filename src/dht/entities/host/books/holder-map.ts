@@ -92,7 +92,7 @@ export class HolderMap {
     if (this.#byId.delete(id)) this.#onChanged();
   }
 
-  /** One of the items in each region that has any. */
+  /** Picks one item for each region in which the items lie. */
   byRegion<Item extends { readonly prefix: number }>(items: readonly Item[]): Map<number, Item> {
     return new Map(items.map((item) => [this.#regionOf(item.prefix), item]));
   }
