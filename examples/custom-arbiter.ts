@@ -39,10 +39,8 @@ const join = () => Disgover.start({ transport: tcp(), seeds: [first.contact], ..
 const [left, right, client] = [await join(), await join(), await join()];
 
 const id = idOf('thumbnails');
-await Promise.all([
-  left.register({ id, data: { workers: { ada: 2, grace: 4 } } }),
-  right.register({ id, data: { workers: { grace: 8, linus: 1 } } }),
-]);
+await left.register({ id, data: { workers: { ada: 2, grace: 4 } } });
+await right.register({ id, data: { workers: { grace: 8, linus: 1 } } });
 
 const pool = await client.find<Pool>(id);
 const found = Object.entries(pool?.data?.workers ?? {}).sort();
