@@ -238,7 +238,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       same: fc.record({ place: fc.nat(255), ttlSeconds: u32, isConflict: fc.boolean() }),
       unsure: fc.constantFrom(...UNSURE),
       hasMore: flag,
-      isCalm: flag,
+      missed: fc.array(u32, { maxLength: 20 }),
       withdrewAll: flag,
       renewMs: u32,
     },
