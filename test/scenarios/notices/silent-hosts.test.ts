@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { Disgover } from '../../../src/index.ts';
-import { inGroup, isSearch, K, type Scene, sentDuring } from './readers.ts';
+import { inGroup, isSearch, K, name, type Scene, sentDuring } from './readers.ts';
 
 const names = Array.from({ length: 40 }, (_, i) => `db-${i}`);
 
@@ -88,4 +88,31 @@ describe('the names of a dead host', () => {
       expect(sent.filter(isSearch).length).to.be.at.least(names.length);
     }),
   );
+});
+
+describe('a host that runs for a second between two freezes of under 30 s', () => {
+  for (const listen of [true, false])
+    for (const firstMs of [18_000, 20_000, 22_000, 24_000, 26_000, 28_000])
+      it(
+        `is never missed, if it ${listen ? 'listens' : 'is client-only'} and the first lasts ${firstMs} ms`,
+        inGroup(async ({ group, page, sleep }) => {
+          const host = await group.start('host', ['node-0'], { listen });
+          await host.register({ name, data: 1 });
+          const results: Promise<unknown>[] = [];
+          const useFor = async (ms: number) => {
+            for (let passedMs = 0; passedMs < ms; passedMs += 250) {
+              results.push(page.find({ name }));
+              await sleep(250);
+            }
+          };
+          await useFor(5_000);
+          for (const frozenMs of [firstMs, 29_000]) {
+            const resume = group.pause(host);
+            await useFor(frozenMs);
+            resume();
+            await useFor(1_000);
+          }
+          expect(await Promise.all(results)).to.not.include(undefined);
+        }),
+      );
 });

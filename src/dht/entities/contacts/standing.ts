@@ -41,7 +41,6 @@ export interface Absence {
 }
 
 interface FailedCheck {
-  readonly type: 'failed';
   readonly askedAt: number;
   /** Whether the host's own address has refused the connection. */
   readonly hasExited: boolean;
@@ -57,7 +56,9 @@ export type News =
   | { readonly type: 'starting' }
   | { readonly type: 'responded'; readonly askedAt: number }
   | { readonly type: 'announced' }
-  | FailedCheck
+  | ({ readonly type: 'failed' } & FailedCheck)
+  /** The routing table's check of a lost link has been refused. */
+  | { readonly type: 'refused'; readonly askedAt: number }
   /** Another holder has handed over a copy, and has found its host silent for this long. */
   | { readonly type: 'handedOver'; readonly silentMs: number }
   | { readonly type: 'declaredDead' };
@@ -79,6 +80,13 @@ export function transition(standing: Standing, news: News, now: number): Standin
       return { doubt: afterResponse(doubt, now), absence: absence?.type === 'dead' ? absence : undefined };
     case 'failed':
       return { doubt, absence: afterFailure(absence, news, now) };
+    case 'refused':
+      // A host that has said goodbye may be restarting.
+      if (doubt?.goodbyeAt !== -Infinity) return standing;
+      return {
+        doubt: { ...renewed(doubt, now), isLate: true },
+        absence: afterFailure(absence, { askedAt: news.askedAt, hasExited: true, goneMs: 0 }, now),
+      };
     case 'handedOver':
       return { doubt, absence: absence ?? silenceOf(now - news.silentMs, news.silentMs, -Infinity) };
     case 'declaredDead':

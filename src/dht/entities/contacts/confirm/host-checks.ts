@@ -26,7 +26,7 @@ import {
   hostKeyOf,
   isSeenAfter,
 } from '../copy.ts';
-import { keepAsking, wouldDelayVerdict } from './keep-asking.ts';
+import { keepAsking } from './keep-asking.ts';
 import { askAbout, askByDigests, HostUnreached, type QuestionDeps, SILENT } from './questions.ts';
 
 export interface HostChecksDeps extends QuestionDeps {
@@ -114,16 +114,15 @@ export class HostChecks {
     const hostKey = hostKeyOf(copy.contact, copy.host);
     const absence = this.#deps.contacts.hosts.absenceOf(copy);
     const failureLifetimeMs = Math.min(times.silentHostMs, Math.max(maxFailureAgeMs, times.minSilentHostMs));
-    const needsFreshResult = failureLifetimeMs === times.minSilentHostMs;
-    if (absence === undefined) return this.#askWithTimeLimit(copy, hostKey, waitMs);
-    const mayWait = !needsFreshResult && wouldDelayVerdict(absence, this.#now);
-    if (this.#now - absence.failedAt >= failureLifetimeMs && !mayWait)
+    if (absence === undefined || this.#now - absence.failedAt >= failureLifetimeMs)
       return this.#askWithTimeLimit(copy, hostKey, waitMs);
     if (absence.type === 'exited') return Promise.resolve(EXITED);
     // A caller that needs a fresh result accepts a cached failure only briefly, so refresh it in the background.
     // Otherwise thousands of finds could have to wait for the same host to time out again.
-    // A host that hangs is often killed next, and only a check can see its port refuse.
-    const mayBeKilled = absence.type === 'silent' && hasOwnAddress(copy.contact) && !mayWait;
+    const needsFreshResult = failureLifetimeMs === times.minSilentHostMs;
+    // A silent host is often killed next, and only a check can see its port refuse. The second check is left to `keepAsking`,
+    // which times it so that none is hanging when the verdict is due.
+    const mayBeKilled = absence.type === 'silent' && absence.silentMs > 0 && hasOwnAddress(copy.contact);
     if ((needsFreshResult || mayBeKilled) && !this.#queues.has(hostKey)) void this.ask(copy);
     return Promise.resolve(SILENT);
   }
@@ -157,14 +156,6 @@ export class HostChecks {
     for (const { copy, isOutranked, resolve } of [...queue.sentChecks, ...queue.unsentChecks.values()])
       void this.ask(copy, isOutranked).then(resolve);
     queue.unsentChecks.clear();
-  }
-
-  /** The check of a lost link has been refused. Finds come in a crowd then, and need not wait for a dial of their own. */
-  onRefused(host: Host, askedAt: number): void {
-    const { hosts } = this.#deps.contacts;
-    if (hosts.doubtOf(host)?.goodbyeAt !== -Infinity) return;
-    hosts.report(host, { type: 'failed', askedAt, hasExited: true, goneMs: 0 });
-    hosts.report(host, { type: 'late' });
   }
 
   /** Nobody may ask about a crashed host again, but a store that fills up must know which hosts have ended. */

@@ -1,6 +1,9 @@
 // Keeps asking a host that has failed a check, once for all its ids.
 //
-// Other checks are made only when somebody needs a copy. Without these, two short outages that are far apart would add up to a long one.
+// Other checks are made only when somebody needs a copy. Without these, two short outages would add up to a long one.
+//
+// Invariant: the checks of a silent host begin 5 seconds apart, which is as long as a dial or a handshake may hang. So one is always
+// under way, and a host that runs for a moment between two freezes responds to it.
 
 import { limits } from '../../../../base/limits.ts';
 import type { Alarms } from '../../../../base/runtime/alarms.ts';
@@ -16,42 +19,37 @@ export interface KeepAskingDeps {
   readonly ask: (copy: HostCopy) => Promise<unknown>;
 }
 
-/** The pause between two checks of a host that has ended. */
+/** The time between two checks of a host that has ended. */
 const RARE_CHECK_MS = 60_000;
+
+/** A check that has taken longer shows a pause of this process. */
+const LONGEST_CHECK_MS = 2 * limits.lookupMs;
 
 /** Ends when the host responds, and at the latest when all copies that it had announced have expired. */
 export async function keepAsking(record: HostRecord, deps: KeepAskingDeps): Promise<void> {
   const { alarms, hosts, now, ask } = deps;
+  // When the check began that has opened the record.
+  let askedAt = record.absence?.type === 'silent' ? record.absence.since + record.absence.silentMs : now();
   while (record.absence !== undefined && now() < record.absence.since + limits.registrationMs) {
-    const pauseMs = pauseMsOf(record.absence, now());
+    const pauseMs = Math.max(0, askedAt + intervalMsOf(record.absence, askedAt) - now());
     const dueAt = now() + pauseMs;
     await alarms.sleep(pauseMs);
     const { absence, copy } = record as HostRecord;
     if (absence === undefined) return;
+    askedAt = now();
     const isSilent = absence.type === 'silent';
     // While this process was paused, the host may have run. The next check decides about one that had ended before.
-    if (isSilent && now() > dueAt + times.redeliveryMs) break;
-    const isDecisive = isSilent && msUntilVerdict(absence, now()) <= 0;
-    const isDue = now() - absence.failedAt >= pauseMs / 2 && !wouldDelayVerdict(absence, now());
+    if (isSilent && askedAt > dueAt + times.redeliveryMs) break;
     // There is no copy before this node's own first check, so another holder's word starts no dial.
-    if (copy !== undefined && (isDecisive || isDue)) await ask(copy);
+    if (copy !== undefined && (isSilent || askedAt - absence.failedAt >= RARE_CHECK_MS / 2)) await ask(copy);
+    if (record.absence?.type === 'silent' && now() - askedAt > LONGEST_CHECK_MS) break;
   }
   hosts.close(record);
 }
 
-/** Whether a check that begins now could still be dialling when the decisive one is due, and so delay it. */
-export function wouldDelayVerdict(absence: Absence, now: number): boolean {
-  const leftMs = msUntilVerdict(absence, now);
-  const hasOwnCheck = absence.failedAt > -Infinity;
-  return absence.type === 'silent' && hasOwnCheck && leftMs > 0 && leftMs < limits.handshakeMs;
-}
-
-/** A check may end without a result, as when this node is overloaded. So there is always a pause. */
-function pauseMsOf(absence: Absence, now: number): number {
-  if (absence.type !== 'silent') return RARE_CHECK_MS;
-  return Math.max(times.minSilentHostMs, Math.min(times.redeliveryMs, msUntilVerdict(absence, now)));
-}
-
-function msUntilVerdict({ since }: Absence, now: number): number {
-  return since + times.silentNodeMs - now;
+/** A check may end at once and without a result, as when this node is overloaded. So the interval is never 0. */
+function intervalMsOf({ type, since }: Absence, lastAskedAt: number): number {
+  if (type !== 'silent') return RARE_CHECK_MS;
+  const msUntilVerdict = since + times.silentNodeMs - lastAskedAt;
+  return Math.max(times.minSilentHostMs, Math.min(limits.handshakeMs, msUntilVerdict));
 }

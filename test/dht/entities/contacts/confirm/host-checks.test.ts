@@ -68,12 +68,13 @@ describe('HostChecks', () => {
       return world;
     };
 
-    it('does not wait for it again within 5 seconds, for any of its ids, but asks it in the background', async () => {
+    it('does not wait for it again, for any of its ids, but asks it in the background within 5 seconds', async () => {
       const world = await silent();
-      await world.runtime.advance(4_900);
+      await world.runtime.advance(1_000);
       expect(await askWithin(world, hostedAt('host', {}, 'other'))).to.deep.equal(SILENT);
+      expect(world.pings).to.have.length(1);
+      await world.runtime.advance(4_000);
       expect(world.pings).to.have.length(2);
-      await world.runtime.advance(100);
       expect([(await askWithin(world)).type, world.contacts.hosts.size]).to.deep.equal(['confirmed', 0]);
     });
 

@@ -45,7 +45,7 @@ describe('Notices', () => {
     const pings = world.pings.length;
     await world.runtime.advance(10 * MINUTE);
     // What remains is the check of a host that is given up, once a minute.
-    expect([world.pings.length - pings, notices.size]).to.deep.equal([9, 0]);
+    expect([world.pings.length - pings, notices.size]).to.deep.equal([10, 0]);
   });
 
   it('runs a bounded number at once', () => {
