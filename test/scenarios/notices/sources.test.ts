@@ -352,20 +352,27 @@ describe('a reader whose cache overflows', () => {
   );
 });
 
-describe('a reader that was paused', () => {
-  it('reads its notices before it uses its cache again', () =>
-    new SimulatedGroup().run(async (group) => {
-      await group.startMany(3);
-      const [host, reader] = [
-        group.get('node-0'),
-        await group.start('reader', ['node-1'], { listen: false }),
-      ];
-      await host.register({ name, data: 1 });
-      for (const _ of ['search', 'use']) await reader.find({ name });
-      const resume = group.pause(reader);
-      await host.register({ name, data: 2 });
-      await group.runtime.sleep(1_100);
-      resume();
-      expect((await reader.find({ name }))?.data).to.equal(2);
-    }));
+describe('a reader that was paused reads its input before it answers a find', () => {
+  const cases = [
+    { whose: 'a result that is in use', listen: false, finds: 2, restMs: 0 },
+    { whose: 'a result that it has not used since', listen: false, finds: 1, restMs: 20_000 },
+    { whose: 'its own replica, after a long rest', listen: true, finds: 0, restMs: 45_000 },
+  ];
+  for (const { whose, listen, finds, restMs } of cases)
+    it(`from ${whose}`, () =>
+      new SimulatedGroup().run(async (group) => {
+        await group.startMany(3);
+        const [host, reader] = [group.get('node-0'), await group.start('reader', ['node-1'], { listen })];
+        await group.runtime.sleep(40_000);
+        await host.register({ name, data: 0 });
+        for (let i = 0; i < finds; i++) await reader.find({ name });
+        await group.runtime.sleep(restMs);
+        // A holder trusts only a recent copy.
+        if (listen) await host.register({ name, data: 1 });
+        const resume = group.pause(reader);
+        await host.register({ name, data: 2 });
+        await group.runtime.sleep(1_100);
+        resume();
+        expect((await reader.find({ name }))?.data).to.equal(2);
+      }));
 });

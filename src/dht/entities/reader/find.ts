@@ -23,6 +23,7 @@
 // own reads (`findCopy`) still get such a contact, because a successor's version must follow it.
 
 import type { ContactId } from '../../../base/id/contact-id.ts';
+import { invariant } from '../../../base/invariant.ts';
 import { limits } from '../../../base/limits.ts';
 import { abortable } from '../../../base/runtime/abort.ts';
 import { sleep } from '../../../base/runtime/sleep.ts';
@@ -39,7 +40,8 @@ import { lookupSteps } from './lookup-steps.ts';
 import { type Read, type ReadOptions, readForRetry, readOf } from './reads.ts';
 import { idMayExistError, Search, type SearchDeps, type SearchLimits } from './search.ts';
 import { SharedSearches } from './shared-searches.ts';
-import { type SearchContext, verdictOf } from './verdict.ts';
+import { Stalls } from './stalls.ts';
+import { hasHeardEachSide, type SearchContext, verdictOf } from './verdict.ts';
 
 /** `isIncomplete`: the search could not ask some nodes, which may have a better contact. */
 export type FoundCopy = Copy & { readonly isIncomplete?: true };
@@ -50,10 +52,7 @@ interface Result {
 }
 
 export interface FinderDeps extends SearchDeps, Pick<ListedFindsDeps, 'admission' | 'unreachable'> {
-  readonly leases: Pick<
-    Leases,
-    'open' | 'settle' | 'close' | 'useCached' | 'isStillSilent' | 'mayHaveUnreadNotices'
-  >;
+  readonly leases: Pick<Leases, 'open' | 'settle' | 'close' | 'useCached' | 'isStillSilent'>;
   readonly cacheConflicts: Pick<CacheConflicts, 'isOlderThanKnown' | 'rivalOf' | 'resolve'>;
 }
 
@@ -67,11 +66,13 @@ export class Finder {
   readonly #listed: ListedFinds;
   readonly #cached: CachedResults;
   readonly #searches: SharedSearches<Result>;
+  readonly #stalls: Stalls;
 
   constructor(deps: FinderDeps) {
     this.#deps = deps;
     this.#listed = new ListedFinds(deps, this);
     this.#cached = new CachedResults(deps);
+    this.#stalls = new Stalls(deps.alarms);
     this.#searches = new SharedSearches(deps, (id, read, limits) => this.#search(id, read, limits));
   }
 
@@ -84,12 +85,14 @@ export class Finder {
   /** Finds the id in the cache, or else by a search of the network. */
   async findCopy(id: ContactId, options: ReadOptions): Promise<FoundCopy | undefined> {
     options.signal?.throwIfAborted();
-    const { contacts, self, leases } = this.#deps;
+    const { contacts, self } = this.#deps;
     if (id === self.contact.id) return contacts.ownCopy(id);
     const { runtime } = this.#deps.options;
     const now = runtime.now();
+    const stall = this.#stalls.check(now);
     if (!options.fresh && (options.agree ?? 1) === 1) {
-      if (leases.mayHaveUnreadNotices(now)) await sleep(runtime, 0);
+      // The cache and the node's own replicas are current only once it has read its input.
+      if (stall === 'stalled' || (stall === 'unknown' && contacts.held.hasId(id))) await sleep(runtime, 0);
       const cached = this.#cached.resultOf(id, options, now);
       if (cached !== undefined) return cached === MISS ? undefined : cached;
     }
@@ -153,6 +156,10 @@ export class Finder {
       if (verdict.retryKind === 'later') await this.#pauseBeforeRetry(search, limits);
       return this.#search(id, readForRetry(read, verdict.retryKind), { ...limits, timeoutMs: search.leftMs });
     }
+    invariant(
+      'a miss rests on a holder of each side',
+      () => verdict.type !== 'absent' || hasHeardEachSide(findings),
+    );
     if (read.withoutOwn) return { copy: verdict.type === 'found' ? verdict.value : undefined };
     let value =
       verdict.type === 'found' ? await this.#arbitrateWithCached(verdict.value, read, search) : undefined;

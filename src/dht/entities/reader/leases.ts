@@ -15,6 +15,7 @@
 // to a renewal repeats the notices that were lost.
 
 import type { ContactId } from '../../../base/id/contact-id.ts';
+import { invariant } from '../../../base/invariant.ts';
 import { limits } from '../../../base/limits.ts';
 import { LatestMap } from '../../../base/runtime/latest-map.ts';
 import { LazyMap } from '../../../base/runtime/lazy-map.ts';
@@ -41,12 +42,6 @@ export interface LeasesDeps extends Pick<NodeDeps, 'alarms' | 'contacts'> {
 
 /** A result that no find has used for this long is no longer in use. */
 const USE_GAP_MS = limits.cacheMs / 2;
-
-/**
- * While results are in use, an alarm is due this often. One that is overdue by as much shows that the process has stalled.
- * So after a stall of more than twice this time, a find lets the node read its input before it uses the cache.
- */
-const BEAT_MS = 500;
 
 export class Leases {
   readonly #deps: LeasesDeps;
@@ -90,15 +85,13 @@ export class Leases {
     if (evicted?.keeperCount === 0) this.#drop(evicted);
   }
 
-  /** Whether the process has just stalled, so that notices may be waiting in its sockets. */
-  mayHaveUnreadNotices(now: number): boolean {
-    return this.#deps.alarms.overdueMs(now) > BEAT_MS;
-  }
-
   /** The lease under which the cache may serve the id. The call counts as a use. */
   useCached(id: ContactId, now: number): Lease | undefined {
     const lease = this.#latest.get(id);
     if (lease === undefined || lease.hasEnded || now - lease.settledAt > limits.cacheMs) return undefined;
+    invariant('a cached result rests on no session that has ended', () =>
+      lease.sources.every((source) => source === OWN_REPLICAS || source.endedBy === undefined),
+    );
     this.use(lease, now);
     return lease;
   }
@@ -168,8 +161,6 @@ export class Leases {
   async #renewWhileUsed(): Promise<void> {
     this.#isRenewing = true;
     for (let isUsed = true; isUsed;) {
-      // These alarms only exist so that a stall makes one overdue.
-      for (let ms = BEAT_MS; ms < times.checkRoundMs; ms += BEAT_MS) this.#deps.alarms.after(ms, () => {});
       await this.#deps.alarms.sleep(times.checkRoundMs);
       const now = this.#now;
       const isRecent = (lease: Lease) => lease.isSettled && lease.usedUntil > now - times.checkRoundMs;

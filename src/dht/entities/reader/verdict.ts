@@ -140,6 +140,14 @@ export function verdictOf(findings: Findings, context: SearchContext): Verdict {
   return verdictWithoutValue(findings, context);
 }
 
+/** The least that a verdict of `absent` needs, whichever rule has led to it. */
+export function hasHeardEachSide({ isAlone, hasUnsearchedSide, holders }: Findings): boolean {
+  return (
+    isAlone ||
+    (!hasUnsearchedSide && holders().every(({ count, unanswered }) => count === 0 || unanswered < count))
+  );
+}
+
 /** The verdict when there is no contact to return: `absent`, unless the holders may have missed a copy. */
 function verdictWithoutValue(findings: Findings, context: SearchContext): Verdict {
   if (findings.hasUnconfirmedHandoff && !context.alive) return verdictOfUnconfirmedHandoff(findings, context);
