@@ -9,6 +9,7 @@
 // brings the time that it has left, rounded down.
 
 import type { ContactId } from '../../../base/id/contact-id.ts';
+import { invariant } from '../../../base/invariant.ts';
 import { limits } from '../../../base/limits.ts';
 import { LatestMap } from '../../../base/runtime/latest-map.ts';
 import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
@@ -102,6 +103,7 @@ export class GrowOnlySets {
     });
     const hasChanged = stored === undefined || !set.equals(stored.contact);
     if (!hasChanged && until === stored.expiresAt) return false;
+    invariant('no version shortens the life of a set', () => until >= (stored?.expiresAt ?? NO_EXTENSION));
     held.set(id, [setCopy(set, until), ...others]);
     if (hasChanged) cache.invalidate(id);
     if (stored === undefined) registrations.apply(id, { type: 'ranked', rival: undefined });

@@ -6,6 +6,7 @@
 //
 // Invariant: a cached contact beats a search's result only if its host has confirmed it after that search.
 
+import { invariant } from '../../../base/invariant.ts';
 import { mark } from '../../../base/mark.ts';
 import type { Alarms } from '../../../base/runtime/alarms.ts';
 import type { SessionPool } from '../../../net/session/session-pool.ts';
@@ -76,6 +77,10 @@ export class CacheConflicts {
     if (confirmation.type !== 'confirmed') return found;
     mark('a host that was given up confirms the cached contact', () => cached.isGivenUp === true);
     const confirmed = asResponsive(confirmation.copy);
+    invariant(
+      'a cached contact wins only after a new confirmation',
+      () => (confirmed.seenAt ?? 0) >= askedAt,
+    );
     return isSameHost(confirmed, found) ? confirmed : this.#choose(confirmed, found);
   }
 

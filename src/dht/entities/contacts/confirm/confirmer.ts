@@ -2,6 +2,7 @@
 // this before it responds. A find does it for local copies, and for responses that the holder did not
 // confirm.
 
+import { invariant } from '../../../../base/invariant.ts';
 import { limits } from '../../../../base/limits.ts';
 import { mark } from '../../../../base/mark.ts';
 import { RateLimit } from '../../../../base/runtime/rate-limit.ts';
@@ -188,6 +189,9 @@ class ConfirmationRound {
     const { values } = this.#deps.contacts;
     const { alive } = this.#options;
     const usableCopies = [...this.#candidates].filter((copy) => !this.#pendingChecks.has(copy));
+    invariant('no unconfirmed copy is served', () =>
+      usableCopies.every((copy) => copy.status !== 'unconfirmed' || isUsableUnasked(copy, -Infinity)),
+    );
     if (usableCopies.some((copy) => isHostCopy(copy) || copy.isGrowOnly)) {
       const best = values.arbitrateWithSilent(usableCopies, this.#withoutGivenUpParts(), alive) as Copy;
       const value = atLivingHost(best, usableCopies, this.#deps);

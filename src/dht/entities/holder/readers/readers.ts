@@ -8,6 +8,7 @@
 
 import type { ContactId } from '../../../../base/id/contact-id.ts';
 import { keyOfId } from '../../../../base/id/key.ts';
+import { invariant } from '../../../../base/invariant.ts';
 import { limits } from '../../../../base/limits.ts';
 import { LEASE_ENDED } from '../../../../base/wire/layout.ts';
 import type { Freshness, Renewal } from '../../../../base/wire/messages.ts';
@@ -203,6 +204,7 @@ export class Readers {
   }
 
   #onGrantEnded(id: ContactId, grant: Grant): void {
+    invariant('a grant causes one notice at most', () => grant.renewMs !== LEASE_ENDED);
     grant.renewMs = LEASE_ENDED;
     if (grant.lease !== undefined) this.#deps.leases.release(grant.lease);
     if (grant.until >= this.#now) grant.reader.notify(id);

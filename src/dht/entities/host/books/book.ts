@@ -9,6 +9,7 @@
 
 import { DisgoverError } from '../../../../base/errors.ts';
 import type { ContactId } from '../../../../base/id/contact-id.ts';
+import { invariant } from '../../../../base/invariant.ts';
 import { type Abortable, AbortScope } from '../../../../base/runtime/abort.ts';
 import type { Alarm, Alarms } from '../../../../base/runtime/alarms.ts';
 import { backoffMs } from '../../../../base/runtime/backoff.ts';
@@ -181,6 +182,10 @@ export class Book {
   }
 
   #reportIfSettled(): void {
+    invariant(
+      'what a receiver has missed is due to be sent again',
+      () => this.hasBacklog || CHANGES.every((change) => this.#backlog[change].size === 0),
+    );
     if (this.#runningSends === 0 && !this.hasBacklog) this.#deps.onSettled?.();
   }
 }

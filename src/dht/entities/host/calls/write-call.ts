@@ -5,6 +5,7 @@
 
 import type { WriteOptions } from '../../../../base/call-options.ts';
 import type { ContactId } from '../../../../base/id/contact-id.ts';
+import { invariant } from '../../../../base/invariant.ts';
 import { limits } from '../../../../base/limits.ts';
 import type { Alarm } from '../../../../base/runtime/alarms.ts';
 import { backoffMs } from '../../../../base/runtime/backoff.ts';
@@ -74,6 +75,14 @@ export abstract class WriteCall<Result> extends Call<Result> {
 
   protected override cleanUp(outcome: Outcome): void {
     const { writes, calls } = this.deps;
+    invariant(
+      'a strict call resolves only if its write is stored',
+      () =>
+        outcome !== 'succeeded' ||
+        this.mode !== 'strict' ||
+        !this.write ||
+        writes.outcomeOf(this.write) === 'stored',
+    );
     this.#timeout?.cancel();
     this.#endPause();
     writes.timedOutCalls.delete(this);
