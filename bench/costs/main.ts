@@ -33,6 +33,7 @@ export const flags = {
   rounds: integer(1, 15, 'networks of each library; a figure is their median', 3),
   silence: integer(0, 600, 'seconds without requests before each cold step', 70),
   joins: flag('stops after the first registers, for which a larger network fits'),
+  writes: flag('measures only joins and registers, without silences'),
   released: text('a built clone of an earlier release, which is measured too'),
   json: file('where the results are written'),
 };
@@ -48,6 +49,7 @@ const ROWS: Readonly<Record<Step, string>> = {
   settledTable: 'routing table then, entries',
   register: 'first register, cold, cpu µs',
   registerWarm: 'register, once the holders are met, cpu µs',
+  registerMany: 'the same with 64 in flight, cpu µs',
   findCold: 'find of an entity, cold, cpu µs',
   findTrusting: 'the same with maxAgeMs: Infinity, cpu µs',
   miss: 'absent id, cold, cpu µs',
@@ -63,8 +65,9 @@ const GROUPS: readonly (readonly Step[])[] = [
   ['findCold'],
   ['findTrusting'],
   // The warm registers come last, because the connections that they open would make the finds cheaper.
-  ['miss', 'findYoung', 'findOld', 'registerWarm'],
+  ['miss', 'findYoung', 'findOld', 'registerWarm', 'registerMany'],
 ];
+const WRITES: readonly Step[] = ['join', 'settling', 'register', 'registerWarm', 'registerMany'];
 /** The machine's speed drifts by more than two builds differ, so the networks take many short turns at the cached find. */
 const CACHED_TURNS = 15;
 const STEP_MS = 600_000;
@@ -80,7 +83,7 @@ interface Network {
 }
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
-  const { nodes, entities, peers, rounds, silence, joins, released, json } = parameters;
+  const { nodes, entities, peers, rounds, silence, joins, writes, released, json } = parameters;
   checkNodesFit(nodes, descriptorBudget(), joins ? CONNECTED_AFTER_JOINS : 1);
   const folder = released && packagesOf(released, '').old;
   const libraries = ['disgover', ...peers, ...(folder ? ['released'] : [])];
@@ -97,7 +100,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
     });
   try {
     // Only one network works at a time. The others keep their silence meanwhile.
-    for (const group of joins ? GROUPS.slice(0, 2) : GROUPS) {
+    for (const group of writes ? [WRITES] : joins ? GROUPS.slice(0, 2) : GROUPS) {
       console.error(`costs: ${group.join(', ')}`);
       for (const network of networks) {
         await sleep(Math.max(0, network.silentUntil - performance.now()));
@@ -110,7 +113,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
         network.silentUntil = performance.now() + 1_000 * silence;
       }
     }
-    if (!joins) await measureCachedFinds(networks, { nodes, entities, folder });
+    if (!joins && !writes) await measureCachedFinds(networks, { nodes, entities, folder });
   } finally {
     for (const { child } of networks) child.end();
   }

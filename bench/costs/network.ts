@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../src/testing/seeded-random.ts';
 import { shuffle } from '../../test/support/choose.ts';
 import { serve } from '../../test/support/processes/child.ts';
+import { inFlight } from '../../test/support/runs/in-flight.ts';
 import { meanOf } from '../../test/support/runs/stats.ts';
 import { closest } from '../lib/closest.ts';
 import { loadLibrary } from '../peers/libraries.ts';
@@ -54,6 +55,9 @@ const WARM_DIALS = 0.2;
 const MAX_WARM_UPS = 25;
 /** Timed registers by each node after that. */
 const WARM_REGISTERS = 2;
+const BUSY_HOSTS = 2;
+const BUSY_CALLS = 320;
+const WIDTH = 64;
 
 let library: Library;
 let nodes: readonly PeerNode[];
@@ -106,6 +110,16 @@ const steps = {
   async registerWarm(): Promise<Cost> {
     for (let i = 0; i < MAX_WARM_UPS; i++) if ((await register(1)).dials < WARM_DIALS) break;
     return register(WARM_REGISTERS);
+  },
+
+  /** A few nodes in turn make many calls at once. The first pass compiles that path. */
+  async registerMany(): Promise<Cost> {
+    const hosts = nodes.slice(0, BUSY_HOSTS);
+    const registerAll = async () => {
+      for (const host of hosts) await inFlight(WIDTH, BUSY_CALLS, () => host.register());
+    };
+    await registerAll();
+    return timedCalls(hosts.length * BUSY_CALLS, registerAll);
   },
 
   findCold: () => find(some(0, COLD_FINDS)),

@@ -2,9 +2,9 @@
 
 import type { Figure } from '../../test/support/runs/figures.ts';
 import { median } from '../../test/support/runs/stats.ts';
+import { beside, type Comparison } from '../lib/beside.ts';
 import type { Cost } from '../steady/cost.ts';
 import { startVersions, type Version } from '../steady/version.ts';
-import { beside, type Comparison } from './beside.ts';
 import type { Parameters } from './parameters.ts';
 
 const WARMING_ROUNDS = 6;

@@ -4,8 +4,8 @@ import type { Disgover } from '../../src/index.ts';
 import { recordWatch } from '../../test/support/record-watch.ts';
 import type { Figure } from '../../test/support/runs/figures.ts';
 import { ID_OF_KEY, SimulatedGroup } from '../../test/support/simulated-group.ts';
+import { beside, type Comparison } from '../lib/beside.ts';
 import { type Build, buildsOf } from '../lib/builds.ts';
-import { beside, type Comparison } from './beside.ts';
 import type { Parameters } from './parameters.ts';
 
 const NODES = 30;

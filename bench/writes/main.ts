@@ -1,82 +1,18 @@
-// The round trips and frames of writes in a group that no routing table holds whole. It runs in virtual time.
+// What writes cost a simulated group: a few at a time, a million at one host, and a week of deploys.
 
-import type { Disgover } from '../../src/index.ts';
-import { type Figure, printFigures, type Run } from '../../test/support/runs/figures.ts';
-import { file, type Given, integer, seed, text } from '../../test/support/runs/flags.ts';
-import { inFlight } from '../../test/support/runs/in-flight.ts';
+import { printFigures, type Run } from '../../test/support/runs/figures.ts';
 import { record } from '../../test/support/runs/results.ts';
-import { median } from '../../test/support/runs/stats.ts';
-import { ID_OF_KEY, SimulatedGroup, WITH_KEEPERS } from '../../test/support/simulated-group.ts';
-import { type Build, buildsOf } from '../lib/builds.ts';
+import type { Parameters } from './flags.ts';
+import { frames } from './frames.ts';
+import { million } from './million.ts';
+import { week } from './week.ts';
 
-const ROUND_TRIP_MS = 50;
-const SAMPLES = 21;
-const CALLS = 640;
-const WIDTH = 64;
-/** Longer than the pause before a holder is sent a contact again. */
-const QUIET_MS = 6_000;
-const data = { url: 'http://10.0.0.7:8080' };
-
-export const flags = {
-  nodes: integer(5, 1_000, 'in the group', 100),
-  released: text('a built clone of an earlier release, which then runs too'),
-  seed: seed(1),
-  json: file('where the results are written'),
-};
-
-type Parameters = Given<typeof flags>;
+export { flags } from './flags.ts';
 
 export async function run(parameters: Parameters): Promise<void> {
-  const { now, released } = await buildsOf(parameters.released);
-  const runs: Record<string, Run> = { now: { figures: await figuresOf(now, parameters) } };
-  if (released !== undefined)
-    runs.released = {
-      figures: (await figuresOf(released, parameters)).map(({ most: _, ...figure }) => figure),
-    };
+  const runs: Record<string, Run> = {};
+  for (const part of parameters.parts)
+    runs[part] = { figures: await { frames, million, week }[part](parameters) };
   printFigures(runs);
   record(parameters.json, { bench: 'writes', parameters, runs });
-}
-
-async function figuresOf(build: Build, { nodes, seed }: Parameters): Promise<Figure[]> {
-  const options = { build, ...ID_OF_KEY, ...WITH_KEEPERS };
-  const figures: Figure[] = [];
-  await new SimulatedGroup(seed, options, { latencyMs: ROUND_TRIP_MS / 2 }).run(async (group) => {
-    const { length: keeperCount } = await group.startKeepers();
-    for (let i = keeperCount; i < nodes; i++) await group.start(`node-${i}`, [group.nameOf(group.any())]);
-    await group.runtime.sleep(60_000);
-    const [writer, registrant, claimant] = group.all.slice(-3) as [Disgover, Disgover, Disgover];
-    const { update, unregister } = await roundTripsOf(group, writer);
-    const registers = await framesOf(group, (name) => registrant.register({ name: `cart-${name}`, data }));
-    const claims = await framesOf(group, (name) => claimant.claim({ name: `room-${name}`, data }));
-    const many = `${CALLS}, with ${WIDTH} in flight`;
-    figures.push(
-      { name: 'an update', value: update, unit: 'round trips', most: 1.2 },
-      { name: 'an unregister', value: unregister, unit: 'round trips', most: 1.2 },
-      { name: `registers: ${many}`, value: registers, unit: 'frames', most: 2_500 },
-      { name: `claims: ${many}`, value: claims, unit: 'frames', most: 15_000 },
-    );
-  });
-  return figures;
-}
-
-/** Each is the median for several names. */
-async function roundTripsOf(group: SimulatedGroup, host: Disgover) {
-  const [updates, unregisters] = [[] as number[], [] as number[]];
-  for (let i = 0; i < SAMPLES; i++) {
-    const name = `job-${i}`;
-    await host.register({ name, data });
-    await group.runtime.sleep(QUIET_MS);
-    updates.push(await group.msOf(host.register({ name, data: { ...data, load: 1 } })));
-    unregisters.push(await group.msOf(host.unregister({ name })));
-  }
-  return { update: median(updates) / ROUND_TRIP_MS, unregister: median(unregisters) / ROUND_TRIP_MS };
-}
-
-/** The frames of the whole group, from the first call until the last one has resolved. */
-async function framesOf({ network, runtime }: SimulatedGroup, call: (number: number) => Promise<unknown>) {
-  await runtime.sleep(QUIET_MS);
-  const before = network.counts.frames;
-  let made = 0;
-  await inFlight(WIDTH, CALLS, () => call(made++));
-  return network.counts.frames - before;
 }
