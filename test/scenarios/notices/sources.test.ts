@@ -355,6 +355,7 @@ describe('a reader whose cache overflows', () => {
 describe('a reader that was paused reads its input before it answers a find', () => {
   const cases = [
     { whose: 'a result that is in use', listen: false, finds: 2, restMs: 0 },
+    { whose: 'a result that it has just found', listen: false, finds: 1, restMs: 0 },
     { whose: 'a result that it has not used since', listen: false, finds: 1, restMs: 20_000 },
     { whose: 'its own replica, after a long rest', listen: true, finds: 0, restMs: 45_000 },
   ];

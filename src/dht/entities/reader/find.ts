@@ -40,7 +40,7 @@ import { lookupSteps } from './lookup-steps.ts';
 import { type Read, type ReadOptions, readForRetry, readOf } from './reads.ts';
 import { idMayExistError, Search, type SearchDeps, type SearchLimits } from './search.ts';
 import { SharedSearches } from './shared-searches.ts';
-import { Stalls } from './stalls.ts';
+import type { Stalls } from './stalls.ts';
 import { hasHeardEachSide, type SearchContext, verdictOf } from './verdict.ts';
 
 /** `isIncomplete`: the search could not ask some nodes, which may have a better contact. */
@@ -53,6 +53,7 @@ interface Result {
 
 export interface FinderDeps extends SearchDeps, Pick<ListedFindsDeps, 'admission' | 'unreachable'> {
   readonly leases: Pick<Leases, 'open' | 'settle' | 'close' | 'useCached' | 'isStillSilent'>;
+  readonly stalls: Pick<Stalls, 'check'>;
   readonly cacheConflicts: Pick<CacheConflicts, 'isOlderThanKnown' | 'rivalOf' | 'resolve'>;
 }
 
@@ -66,13 +67,11 @@ export class Finder {
   readonly #listed: ListedFinds;
   readonly #cached: CachedResults;
   readonly #searches: SharedSearches<Result>;
-  readonly #stalls: Stalls;
 
   constructor(deps: FinderDeps) {
     this.#deps = deps;
     this.#listed = new ListedFinds(deps, this);
     this.#cached = new CachedResults(deps);
-    this.#stalls = new Stalls(deps.alarms);
     this.#searches = new SharedSearches(deps, (id, read, limits) => this.#search(id, read, limits));
   }
 
@@ -85,11 +84,11 @@ export class Finder {
   /** Finds the id in the cache, or else by a search of the network. */
   async findCopy(id: ContactId, options: ReadOptions): Promise<FoundCopy | undefined> {
     options.signal?.throwIfAborted();
-    const { contacts, self } = this.#deps;
+    const { contacts, self, stalls } = this.#deps;
     if (id === self.contact.id) return contacts.ownCopy(id);
     const { runtime } = this.#deps.options;
     const now = runtime.now();
-    const stall = this.#stalls.check(now);
+    const stall = stalls.check(now);
     if (!options.fresh && (options.agree ?? 1) === 1) {
       // The cache and the node's own replicas are current only once it has read its input.
       if (stall === 'stalled' || (stall === 'unknown' && contacts.held.hasId(id))) await sleep(runtime, 0);

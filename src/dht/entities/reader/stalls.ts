@@ -20,7 +20,8 @@ export class Stalls {
   /** Call it at the start of each find. The result is `unknown` after a rest, when nothing is cached. */
   check(now: number): 'none' | 'stalled' | 'unknown' {
     this.#beatsLeft = (limits.lookupMs + limits.cacheMs) / BEAT_MS;
-    if (this.#state === 'beating') return this.#alarms.overdueMs(now) > BEAT_MS ? 'stalled' : 'none';
+    if (this.#alarms.overdueMs(now) > BEAT_MS) return 'stalled';
+    if (this.#state === 'beating') return 'none';
     if (this.#state === 'resting') this.#alarms.at(now, this.#beat);
     this.#state = 'starting';
     return 'unknown';
