@@ -399,6 +399,15 @@ describe('SimulatedNetwork', () => {
       expect((await dial()).remote).to.equal('b:1');
     });
 
+    it('lets no transport of the former process dial after a restart', async () => {
+      const world = new RawHosts();
+      const [a, before] = [await world.listen('a'), world.transport('b')];
+      await before.listen(record);
+      world.network.crash('b');
+      world.network.restart('b');
+      await expectCode(world.runtime.run(before.dial(a, { signal })), 'ERR_DIAL_FAILED');
+    });
+
     it('does not end the links of a host whose name only begins alike', async () => {
       const world = new RawHosts();
       const info = await world.listen('bb');

@@ -70,6 +70,8 @@ export class MemoryTransport implements Transport {
     if (this.#isClosed) throw closed();
     signal.throwIfAborted();
     const to = addressOf(info, 1);
+    // The host may have restarted, but its former process stays dead.
+    if (this.#wasListened && this.hasCrashed) throw new DisgoverError('DIAL_FAILED', 'this host has crashed');
     const from = this.#doesListen ? this.#address : { ...this.#address, port: 0 };
     return this.#dials.run<Link>(signal, (connected, failed) => {
       const attach = (wire: Wire) => {
