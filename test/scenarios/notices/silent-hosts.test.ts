@@ -90,7 +90,7 @@ describe('the names of a dead host', () => {
   );
 });
 
-describe('a host that runs for a second between two freezes of under 30 s', () => {
+describe('a host that runs for a moment between two freezes of under 30 s', () => {
   for (const listen of [true, false])
     for (const firstMs of [18_000, 20_000, 22_000, 24_000, 26_000, 28_000])
       it(
@@ -110,7 +110,7 @@ describe('a host that runs for a second between two freezes of under 30 s', () =
             const resume = group.pause(host);
             await useFor(frozenMs);
             resume();
-            await useFor(1_000);
+            await useFor(250);
           }
           expect(await Promise.all(results)).to.not.include(undefined);
         }),

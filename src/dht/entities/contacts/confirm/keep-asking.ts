@@ -2,8 +2,8 @@
 //
 // Other checks are made only when somebody needs a copy. Without these, two short outages would add up to a long one.
 //
-// Invariant: the checks of a silent host begin 5 seconds apart, which is as long as a dial or a handshake may hang. So one is always
-// under way, and a host that runs for a moment between two freezes responds to it.
+// Invariant: from 5 seconds into a silence, a check that has timed out is followed by the next at once. So a host that runs for a
+// moment between two freezes finds one to respond to. Dials time out after 5 seconds too, so none is hanging when the verdict is due.
 
 import { limits } from '../../../../base/limits.ts';
 import type { Alarms } from '../../../../base/runtime/alarms.ts';
@@ -30,8 +30,9 @@ export async function keepAsking(record: HostRecord, deps: KeepAskingDeps): Prom
   const { alarms, hosts, now, ask } = deps;
   // When the check began that has opened the record.
   let askedAt = record.absence?.type === 'silent' ? record.absence.since + record.absence.silentMs : now();
+  let hasTimedOut = false;
   while (record.absence !== undefined && now() < record.absence.since + limits.registrationMs) {
-    const pauseMs = Math.max(0, askedAt + intervalMsOf(record.absence, askedAt) - now());
+    const pauseMs = hasTimedOut ? 0 : Math.max(0, askedAt + intervalMsOf(record.absence, askedAt) - now());
     const dueAt = now() + pauseMs;
     await alarms.sleep(pauseMs);
     const { absence, copy } = record as HostRecord;
@@ -42,7 +43,8 @@ export async function keepAsking(record: HostRecord, deps: KeepAskingDeps): Prom
     if (isSilent && askedAt > dueAt + times.redeliveryMs) break;
     // There is no copy before this node's own first check, so another holder's word starts no dial.
     if (copy !== undefined && (isSilent || askedAt - absence.failedAt >= RARE_CHECK_MS / 2)) await ask(copy);
-    if (record.absence?.type === 'silent' && now() - askedAt > LONGEST_CHECK_MS) break;
+    hasTimedOut = record.absence?.type === 'silent' && now() - askedAt >= limits.requestFloorMs / 2;
+    if (hasTimedOut && now() - askedAt > LONGEST_CHECK_MS) break;
   }
   hosts.close(record);
 }
