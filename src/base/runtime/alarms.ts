@@ -86,12 +86,7 @@ export class Alarms {
   /** Whether input may have waited through an absence of this process, so that its age is unknown. */
   get isCatchingUp(): boolean {
     const now = this.#runtime.now();
-    return now < this.#caughtUpAt || this.overdueMs(now) >= ABSENCE_MS;
-  }
-
-  /** For how long the next alarm has been due. The process has then read no input for as long. */
-  overdueMs(now: number): number {
-    return now - this.#timerAt * GRID_MS;
+    return now < this.#caughtUpAt || now - this.#timerAt * GRID_MS >= ABSENCE_MS;
   }
 
   /** Runs `ring` once at `deadline` (by the runtime's clock) or up to 16 ms later. */

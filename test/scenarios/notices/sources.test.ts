@@ -377,3 +377,20 @@ describe('a reader that was paused reads its input before it answers a find', ()
         expect((await reader.find({ name }))?.data).to.equal(2);
       }));
 });
+
+describe('a find beside a search that waits for a frozen holder', () => {
+  it(
+    'gets a change that was made over a second before it began',
+    inGroup(async ({ group, holders, others: [host], page, sleep }) => {
+      const find = () => page.find({ name }, { agree: K });
+      await host.register({ name, data: 1 });
+      group.pause(holders[0]);
+      const slow = find();
+      await sleep(100);
+      void host.register({ name, data: 2 });
+      await sleep(1_100);
+      expect([await Promise.race([slow, 'running']), (await find())?.data]).to.deep.equal(['running', 2]);
+      await slow;
+    }),
+  );
+});

@@ -53,7 +53,7 @@ interface Result {
 
 export interface FinderDeps extends SearchDeps, Pick<ListedFindsDeps, 'admission' | 'unreachable'> {
   readonly leases: Pick<Leases, 'open' | 'settle' | 'close' | 'useCached' | 'isStillSilent'>;
-  readonly stalls: Pick<Stalls, 'check'>;
+  readonly stalls: Pick<Stalls, 'catchUpMs'>;
   readonly cacheConflicts: Pick<CacheConflicts, 'isOlderThanKnown' | 'rivalOf' | 'resolve'>;
 }
 
@@ -88,10 +88,10 @@ export class Finder {
     if (id === self.contact.id) return contacts.ownCopy(id);
     const { runtime } = this.#deps.options;
     const now = runtime.now();
-    const stall = stalls.check(now);
+    const catchUpMs = stalls.catchUpMs(id, now);
     if (!options.fresh && (options.agree ?? 1) === 1) {
-      // The cache and the node's own replicas are current only once it has read its input.
-      if (stall === 'stalled' || (stall === 'unknown' && contacts.held.hasId(id))) await sleep(runtime, 0);
+      if (catchUpMs !== undefined)
+        await sleep(runtime, Math.min(catchUpMs, (options.timeoutMs ?? Infinity) / 2));
       const cached = this.#cached.resultOf(id, options, now);
       if (cached !== undefined) return cached === MISS ? undefined : cached;
     }

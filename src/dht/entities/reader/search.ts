@@ -49,7 +49,7 @@ import { Sides } from './sides.ts';
 import type { Ending, Findings, HolderCounts } from './verdict.ts';
 
 export interface SearchDeps extends AnsweredCopiesDeps {
-  readonly options: Pick<ResolvedOptions, 'runtime' | 'replicas'>;
+  readonly options: Pick<ResolvedOptions, 'k' | 'runtime' | 'replicas'>;
   readonly self: Pick<OwnNode, 'contact' | 'isClientOnly' | 'transportNames' | 'canDial'>;
   readonly alarms: Alarms;
   /** The round-trip estimate over all peers. */

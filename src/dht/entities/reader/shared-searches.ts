@@ -14,6 +14,8 @@ type RunSearch<Result> = (id: ContactId, read: Read, limits: SearchLimits) => Pr
 
 /** Finds of one id that cannot join its running search start a new one at most this often. */
 const NEXT_SEARCH_MS = 20;
+/** A search that waits for an unresponsive node may have read the id long ago, and no notice reaches those who share it. */
+const MAX_SHARED_MS = 1_000;
 
 export class SharedSearches<Result> {
   readonly #deps: SharedSearchesDeps;
@@ -32,7 +34,8 @@ export class SharedSearches<Result> {
 
   /**
    * A search that began more than `maxAgeMs` ago may have read the id before a change that the caller knows of. Finds that
-   * come that late share the next search instead, which begins within NEXT_SEARCH_MS.
+   * come that late share the next search instead, which begins within NEXT_SEARCH_MS. Beside a search that is slow, the finds of
+   * each second share a new one, unless searches are queueing already.
    */
   join(id: ContactId, read: Read, options: ReadOptions, calledAt: number): Promise<Result> {
     const { runtime } = this.#deps.options;
@@ -51,7 +54,9 @@ export class SharedSearches<Result> {
       const leftMs = options.timeoutMs === undefined ? timeoutMs : timeoutMs - (runtime.now() - calledAt);
       return this.#search(id, read, { signal, timeoutMs: leftMs }).finally(release);
     };
-    return this.#searches.join(isTooLate ? `${key} ${nextSearchAt}` : key, options.signal, search, calledAt);
+    const isSlow = runningForMs > MAX_SHARED_MS && this.size < limits.searches;
+    const turn = isTooLate ? nextSearchAt : isSlow ? Math.floor(calledAt / MAX_SHARED_MS) : undefined;
+    return this.#searches.join(turn === undefined ? key : `${key} ${turn}`, options.signal, search, calledAt);
   }
 
   /** Finds with the same key share one search. Ids contain no spaces, so different finds get different keys. */
