@@ -9,7 +9,7 @@
 // A host has `exited` once its own address has refused a check, and is `dead` once the cluster says so. Finds still return the
 // contacts of a silent host, because one failed check does not tell a crash from a short outage. The other three have *ended*.
 //
-// Invariant: any response makes a host living again. So does an announce, unless the host is dead: it may have been sent before
+// Invariant: any response of its process makes a host living again. So does an announce, unless the host is dead: it may have been sent before
 // that verdict. Each of its copies stays in doubt until it is confirmed. Another holder's word can begin a silence, but changes none
 // that this node knows of.
 
@@ -108,7 +108,7 @@ function renewed(doubt: Doubt | undefined, since: number): Doubt {
   return { goodbyeAt: -Infinity, isLate: false, ...doubt, since };
 }
 
-/** A response that has come too late for its check changes nothing, or a slow host would cause two notices with each search. */
+/** A response that has come too late for its check leaves the host late, or a slow host would cause two notices with each search. */
 function afterResponse(doubt: Doubt | undefined, askedAt: number): Doubt | undefined {
   return doubt?.isLate && askedAt >= doubt.since ? { ...doubt, isLate: false } : doubt;
 }

@@ -17,7 +17,7 @@
 // Why it holds: the queue contains ids rather than contacts, and the state is read when an id's turn comes.
 // An id has one send in progress at a time, and switching between registered and withdrawn aborts that send.
 // Of overlapping calls, the last one wins (`calls/overlaps.ts`). A holder that misses a change anyway learns
-// of it when it next asks the host to confirm its replica.
+// of it when it next asks the host to confirm its replica. One without a replica waits for the next republish.
 //
 // When it does not hold: a host that has crashed or is cut off cannot update its replicas, so they can remain
 // until they expire. `writes.ts` tells a call whether any holder has stored its change. `register`

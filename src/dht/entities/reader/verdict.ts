@@ -9,7 +9,7 @@
 // A set with leases is not trusted either if all holders await the confirmation of a part that was handed to them.
 //
 // A holder that the lookup chose not to ask has not failed to respond. In a healthy group, a find with default options
-// stops after 8 of the 20 holders, including the 3 closest (NOT_FOUND_RESPONSES in `reads.ts`). Any other find asks all.
+// stops after 8 of the 20 holders, including the 3 closest (NOT_FOUND_RESPONSES in `reads.ts`). With `fresh`, it asks all.
 //
 // A search without a value is `absent` (not found) only if all of the following are true as well. Otherwise
 // it is retried, or is `unknown`, which makes the find reject.
