@@ -174,7 +174,10 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
     },
     { requiredKeys: ['type', 'minVersion', 'maxVersion', 'nonce', 'group', 'contact'] },
   ),
-  fc.record({ type: fc.constant('close' as const), code }),
+  fc.record(
+    { type: fc.constant('close' as const), code, hasWithdrawn: flag },
+    { requiredKeys: ['type', 'code'] },
+  ),
   fc.record(
     {
       type: fc.constant('ping' as const),

@@ -71,7 +71,7 @@ export class Receiver {
       case 'hello':
         return session.refuse('UNEXPECTED_HELLO', 'a second HELLO');
       case 'close':
-        return session.endByPeer(message.code);
+        return session.endByPeer(message);
       case 'bad':
         return this.#onBadFrame(session, message);
     }

@@ -25,6 +25,8 @@ const IDLE_CHECK_MS = 5_000;
 const LOSS_CHECK_MS = 10_000;
 
 export class SessionPool {
+  /** Set by a closing node that ends its registrations. Its goodbyes say so, for the holders that miss the withdrawals. */
+  hasWithdrawn = false;
   readonly idle: IdleSessions;
   readonly #host: SessionHost;
   readonly #dialler: Dialler;
@@ -215,7 +217,8 @@ export class SessionPool {
     this.#dialler.close(new DisgoverError('CLOSED', 'the node is closed'));
     // These peers get no goodbye. Their next check finds a node that has restarted without seeds.
     this.idle.closeAll();
-    for (const session of [...this.#active]) session.close('CLOSED', 'the node is closed');
+    for (const session of [...this.#active])
+      session.close('CLOSED', 'the node is closed', 'CLOSED', this.hasWithdrawn);
     this.#idleAlarm?.cancel();
   }
 

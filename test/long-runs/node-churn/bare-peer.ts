@@ -71,7 +71,7 @@ export class BarePeer {
         const message = decode(frame);
         if (message.type === 'pong' || message.type === 'nodes' || message.type === 'error')
           session.pending.settle(message);
-        else if (message.type === 'close') session.endByPeer(message.code);
+        else if (message.type === 'close') session.endByPeer(message);
         else if (message.type === 'ping') {
           session.send({ type: 'pong', requestId: message.requestId, contact: this.contact });
         }

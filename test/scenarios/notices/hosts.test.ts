@@ -3,7 +3,9 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.ts';
 import { byRank } from '../../../arbiters/vector-clock.ts';
+import type { Message } from '../../../src/base/wire/messages.ts';
 import type { Contact } from '../../../src/index.ts';
+import { rewriting } from '../../support/overheard.ts';
 import { recordWatch } from '../../support/record-watch.ts';
 import { ID_OF_KEY, SimulatedGroup } from '../../support/simulated-group.ts';
 import { inGroup, isNotice, isSearch, K, name, PROMPT_MS, Readers, sentDuring } from './readers.ts';
@@ -413,4 +415,20 @@ describe('watches rest', () => {
       await readers.getSoon(1);
     }),
   );
+});
+
+describe('a holder that gets the goodbye of a closing host, but not its withdrawals', () => {
+  it('serves its names no longer', () =>
+    new SimulatedGroup().run(async (group) => {
+      await group.startMany(3);
+      const withoutWithdrawals = (message: Message) =>
+        message.type === 'findNode' ? { ...message, withdrawn: [], closing: undefined } : message;
+      const transport = rewriting(group.transportOf('holder'), withoutWithdrawals);
+      const readers = new Readers(group, [await group.start('holder', ['node-0'], { transport })]);
+      await group.runtime.sleep(15_000);
+      await group.get('node-2').register({ name, data: 1 });
+      await readers.get(1);
+      await group.take('node-2').close();
+      await readers.getSoon(undefined);
+    }));
 });
