@@ -124,6 +124,10 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     routing.recordResponse(node);
   }
 
+  changed(id: ContactId): void {
+    this.#engine.readers?.endIfChanged(id);
+  }
+
   isUnreachable(contact: Contact): boolean {
     const { unreachable, options } = this.#engine;
     if (unreachable.size === 0) return false;

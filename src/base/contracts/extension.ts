@@ -139,6 +139,8 @@ export interface ExtensionHost {
   gone(contact: Contact, options?: { readonly isSilent?: boolean }): void;
   /** Reports a node as alive, so that the routing table need not ping it. */
   answered(contact: Contact): void;
+  /** Reports that `find` gives something else for the id now, so that the node's readers get their notices. */
+  changed(id: ContactId): void;
   /** Whether the application has recently passed the contact to `node.unreachable`. */
   isUnreachable(contact: Contact): boolean;
   /** Resolves two contacts of one id with the node's arbiter. */

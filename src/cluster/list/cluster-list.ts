@@ -114,7 +114,10 @@ export class ClusterList {
         for (const { id } of rows) this.#onListings(id);
         this.#reviewLosses();
       },
-      onChange: (changes) => this.#onRows(this.#losses?.forReaders(changes) ?? changes),
+      onChange: (changes) => {
+        this.#onRows(this.#losses?.forReaders(changes) ?? changes);
+        for (const { id } of changes) host().changed(id);
+      },
       onDecided: (rows) => this.#onDecided(rows),
       ...(deps.store && { store: deps.store }),
     });

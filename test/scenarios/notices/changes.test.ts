@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.ts';
 import { signed } from '../../../arbiters/signed.ts';
 import { byRank } from '../../../arbiters/vector-clock.ts';
+import { joinCluster } from '../../../src/cluster/index.ts';
 import { type Disgover, Identity } from '../../../src/index.ts';
 import { ID_OF_KEY, SimulatedGroup, type StartOptions } from '../../support/simulated-group.ts';
 import { A } from '../security/secrets.ts';
@@ -151,4 +152,21 @@ describe('a name that changes ten times a second', () => {
       }
     }),
   );
+});
+
+describe("a set with leases that its holders have from a cluster's list", () => {
+  it('loses each part within a second of its unregister, at readers outside the cluster', () =>
+    new SimulatedGroup(1, gSet({ path: 'workers', leases: true })).run(async (group) => {
+      await group.startMany(6);
+      await Promise.all(group.all.map((node) => joinCluster(node)));
+      const workers = ['node-1', 'node-2', 'node-3', 'node-4'];
+      for (const host of workers) await group.get(host).register({ name, data: { workers: [host] } });
+      await group.runtime.sleep(60_000);
+      const readers = new Readers(group, [await group.start('page', ['node-0'], { listen: false })]);
+      await readers.keepGetting({ workers }, 5_000);
+      for (const [i, host] of workers.slice(0, -1).entries()) {
+        await group.get(host).unregister({ name });
+        await readers.getSoon({ workers: workers.slice(i + 1) });
+      }
+    }));
 });
