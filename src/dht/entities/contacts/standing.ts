@@ -104,6 +104,15 @@ export function needsNotice(before: Standing, news: News, after: Standing): bool
   return before.absence?.type === 'silent' && after.absence?.type === 'exited';
 }
 
+/**
+ * The absence applies to the copies that were confirmed until this time. A host may announce more while the check that is about to fail
+ * is under way. A refusal ends those copies too, and a silence does once it has lasted 30 seconds for them.
+ */
+export function coveredUntil({ type, since, silentMs, failedAt }: Absence): number {
+  if (type === 'exited') return Math.max(since, failedAt);
+  return Math.max(since, since + silentMs - times.silentNodeMs);
+}
+
 function renewed(doubt: Doubt | undefined, since: number): Doubt {
   return { goodbyeAt: -Infinity, isLate: false, ...doubt, since };
 }

@@ -66,3 +66,24 @@ describe('a holder doubts', () => {
     expect(copies.map((copy) => hosts.isInDoubt(copy))).to.deep.equal([true, false]);
   });
 });
+
+describe('a copy that is announced while a failing check of its host is under way', () => {
+  const [asked, later] = [copyOf('a', 0), copyOf('a', 1_500)];
+
+  it('ends with a refusal', () => {
+    const { clock, hosts } = setUp();
+    clock.now = 2_000;
+    hosts.report(asked, { type: 'failed', copy: asked, askedAt: 1_000, hasExited: true, goneMs: 0 });
+    expect([later, copyOf('a', 2_001)].map((copy) => hosts.hasEnded(copy))).to.deep.equal([true, false]);
+  });
+
+  it('ends after its own 30 s of silence, although all checks ask about another copy', () => {
+    const { clock, hosts } = setUp();
+    const hasEnded = [1_000, 31_000, 31_500].map((askedAt) => {
+      clock.now = askedAt + 1_000;
+      hosts.report(asked, { type: 'failed', copy: asked, askedAt, hasExited: false, goneMs: 0 });
+      return hosts.hasEnded(later);
+    });
+    expect(hasEnded).to.deep.equal([false, false, true]);
+  });
+});
