@@ -14,7 +14,7 @@ type RunSearch<Result> = (id: ContactId, read: Read, limits: SearchLimits) => Pr
 
 /** Finds of one id that cannot join its running search start a new one at most this often. */
 const NEXT_SEARCH_MS = 20;
-/** A search that waits for an unresponsive node may have read the id long ago, and no notice reaches those who share it. */
+/** A find joins no search that is older than this. Such a search may return a contact that has changed since it was received. */
 const MAX_SHARED_MS = 1_000;
 
 export class SharedSearches<Result> {
