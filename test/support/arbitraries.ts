@@ -102,16 +102,19 @@ const freshness = fc.record({
   waitMs: fc.nat(2 ** 16 - 1),
   alive: fc.boolean(),
 });
-const copy = fc.record(
-  {
-    ...origin,
-    ageMs: fc.nat(ANY_AGE),
-    isMerge: fc.boolean(),
-    silence: fc.constantFrom(...SILENCES),
-    leaseMs,
-  },
-  { requiredKeys: ['stamp', 'host', 'ageMs', 'isMerge', 'silence'] },
-);
+const copy = fc
+  .record(
+    {
+      ...origin,
+      ageMs: fc.nat(ANY_AGE),
+      isMerge: fc.boolean(),
+      silence: fc.constantFrom(...SILENCES),
+      leaseMs,
+      parts: fc.array(fc.tuple(fc.nat(2 ** 32 - 1), stamp), { minLength: 1, maxLength: 4 }),
+    },
+    { requiredKeys: ['stamp', 'host', 'ageMs', 'isMerge', 'silence'] },
+  )
+  .filter(({ isMerge, parts }) => isMerge || parts === undefined);
 const stamped = fc
   .tuple(encodedContact, maybe(stamp), maybe(leaseMs))
   .map(([each, at, ms]) => Object.assign(each, { stamp: at, leaseMs: ms }));

@@ -6,6 +6,8 @@ import type { Runtime, Timer } from '../contracts/runtime.ts';
 const GRID_MS = 16;
 /** A timer this late means that the process stalled. Pending input is then read before any alarm rings. */
 const STALL_MS = 100;
+/** After a stall this long, what the process has in memory may be older than its readers expect. */
+export const LONG_STALL_MS = 500;
 /** After a stall this long, other nodes have given up on this one. */
 const ABSENCE_MS = 10_000;
 /** The time to read what has arrived during an absence. */
@@ -73,7 +75,10 @@ export class Alarms {
   // The timer for the earliest grid point. Cancelling that point's alarms does not reset it, to save time.
   #timer: Timer | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
+  /** When the timer should run. That is later than its point if it was set for a deadline in the past. */
+  #dueAt = Number.POSITIVE_INFINITY;
   #ringing: Slot | undefined;
+  #stalledAt = Number.NEGATIVE_INFINITY;
   #caughtUpAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
@@ -86,7 +91,13 @@ export class Alarms {
   /** Whether input may have waited through an absence of this process, so that its age is unknown. */
   get isCatchingUp(): boolean {
     const now = this.#runtime.now();
-    return now < this.#caughtUpAt || now - this.#timerAt * GRID_MS >= ABSENCE_MS;
+    return now < this.#caughtUpAt || now - this.#dueAt >= ABSENCE_MS;
+  }
+
+  /** When a long stall was last noticed. Input and calls can come before the late timer, so this looks at the clock too. */
+  lastStallAt(now: number): number {
+    if (now - Math.max(this.#dueAt, this.#stalledAt) > LONG_STALL_MS) this.#stalledAt = now;
+    return this.#stalledAt;
   }
 
   /** Runs `ring` once at `deadline` (by the runtime's clock) or up to 16 ms later. */
@@ -136,14 +147,16 @@ export class Alarms {
 
   #cancelTimer(): void {
     this.#timer?.cancel();
-    this.#timerAt = Number.POSITIVE_INFINITY;
+    this.#timerAt = this.#dueAt = Number.POSITIVE_INFINITY;
   }
 
   #setTimer(point: number, isAfterStall = false): void {
     this.#timer?.cancel();
     this.#timerAt = point;
     const now = this.#runtime.now();
+    this.lastStallAt(now);
     const dueAt = Math.max(point * GRID_MS, now);
+    this.#dueAt = dueAt;
     this.#timer = this.#runtime.setTimer(dueAt - now, () => {
       const lateMs = this.#runtime.now() - dueAt;
       if (isAfterStall || lateMs <= STALL_MS) return this.#onTimer(point);
@@ -155,15 +168,20 @@ export class Alarms {
   }
 
   #onTimer(reached: number): void {
+    const now = this.#runtime.now();
+    this.lastStallAt(now);
     this.#timerAt = Number.POSITIVE_INFINITY;
+    // A stall while the alarms ring counts too.
+    this.#dueAt = now;
     // A late timer may have passed several points.
-    const passed = Math.max(reached, Math.floor(this.#runtime.now() / GRID_MS));
+    const passed = Math.max(reached, Math.floor(now / GRID_MS));
     const due = [...this.#slots.keys()].filter((point) => point <= passed).sort((a, b) => a - b);
     const errors: unknown[] = [];
     for (const point of due) this.#ring(point, errors);
     let next = Number.POSITIVE_INFINITY;
     for (const point of this.#slots.keys()) if (point < next) next = point;
     if (next < this.#timerAt) this.#setTimer(next);
+    else if (next === Number.POSITIVE_INFINITY) this.#cancelTimer();
     if (errors.length > 0) throw errors[0];
   }
 

@@ -103,6 +103,73 @@ export const changes: Record<Fault, Action> = {
     for (let i = 0; i < 3; i++) await Promise.all([findAnywhere(), scene.sleep(2_000)]);
   },
 
+  /**
+   * A host of two names is killed, and the holders see its port refuse. Its successor at the address registers one of the names, and
+   * stalls. The other name must not come back, whatever the successor's silence excuses otherwise.
+   */
+  async 'slow successor'(scene, choose) {
+    const { timeline, history, kit, network } = scene;
+    const old = choose(timeline.running.filter((one) => !timeline.isSeed(one) && !one.isClientOnly));
+    const readers = some(
+      choose,
+      timeline.running.filter((one) => one !== old),
+      3,
+    );
+    const [first, second] = some(choose, names, 2) as [string, string];
+    if (old === undefined || history.isMixed || kit.rule === 'set' || network.closedPorts !== 'refused')
+      return;
+    await scene.sleep(SETTLE_MS);
+    if (!timeline.isCalm(scene.now)) return;
+    for (const name of [first, second]) await registering(scene, choose, name)(old);
+    const ended = scene.registrationOf(old, second)?.entry.values ?? [];
+    await scene.sleep(2_000);
+    await stop(scene, old, 'is killed');
+    await Promise.all(
+      readers.map((one) => find(scene, one, second, { fresh: true, agree: history.replicas ?? history.k })),
+    );
+    await scene.sleep(choose([1_500, 12_000, 40_000]));
+    const next = await join(scene, { ...old, key: choose([old, timeline.newPlace()]).key });
+    await registering(scene, choose, first)(next);
+    await scene.sleep(choose([0, 20, 300]));
+    const resume = timeline.pause(next);
+    scene.note(next, 'is paused');
+    for (const reader of readers) {
+      const contact = await find(scene, reader, second, choose([{}, { maxAgeMs: 5_000 }]));
+      if (contact && kit.valuesOf(contact).some((value) => ended.includes(value)))
+        scene.fail('a killed process returns', reader, `find ${second} gives ${kit.valuesOf(contact)}`);
+    }
+    resume();
+  },
+
+  /** A name changes while a reader is paused. The reader finds it as it resumes, whether or not a notice is waiting. */
+  async 'pause a reader'(scene, choose) {
+    const { timeline, history, kit } = scene;
+    const name = quietestName(scene);
+    const [reader, host] = some(
+      choose,
+      timeline.running.filter((one) => !timeline.isSeed(one)),
+      2,
+    );
+    if (!reader || !host || host.isClientOnly || history.isMixed || !kit.isVersioned) return;
+    await scene.sleep(SETTLE_MS);
+    if (!timeline.isCalm(scene.now) || hostsOf(scene, name).length > 0 || kit.rule === 'signed') return;
+    await registering(scene, choose, name)(host);
+    const before = await find(scene, reader, name, {});
+    const resume = timeline.pause(reader);
+    scene.note(reader, 'is paused');
+    await scene.sleep(100);
+    await registering(scene, choose, name)(host);
+    await scene.sleep(choose([1_100, 5_000, 20_000]));
+    resume();
+    const after = await find(scene, reader, name, {});
+    if (before && after && kit.valuesOf(before)[0] === kit.valuesOf(after)[0])
+      scene.fail(
+        'a resumed reader gives a replaced contact',
+        reader,
+        `find ${name} gives ${kit.valuesOf(after)}`,
+      );
+  },
+
   /** In a calm network, a host closes without withdrawals, while two nodes keep finding one of its names. */
   async 'close while in use'(scene, choose) {
     const { timeline } = scene;

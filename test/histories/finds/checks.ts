@@ -26,6 +26,7 @@ export interface Asked {
   readonly alive?: boolean;
   readonly maxAgeMs?: number;
   readonly timeoutMs?: number;
+  readonly agree?: number;
 }
 
 /** A denial in the first seconds of a process counts as silence. */
@@ -134,6 +135,7 @@ function compare(
   for (const value of values ?? []) scene.found.add(value);
   if (values && call.startsWith('find') && (view.isCalm || call.includes('fresh')))
     scene.sightings.push({ values, at: view.from });
+  if (values && kit.rule === 'set with leases') checkParts(scene, machine, call, entries, values);
   const lenient = expected(kit.rule, entries, view);
   const want = promptView === view ? lenient : expected(kit.rule, entries, promptView);
   const fault = faultOf(entries, want, values);
@@ -148,6 +150,19 @@ function compare(
   const when = isOnlyLate ? ', although all is sound' : view.isCalm ? '' : ', during faults';
   const kind = `${/find|ping/.test(verb) ? '' : `${verb}: `}${fault}${when}`;
   scene.fail(kind, machine, `${text}. Entries: ${entries.map((one) => describe(scene, one)).join(', ')}`);
+}
+
+/** A set with leases has one part of each host. Across a bridge it may have two, since no holder knows the hosts of both sides. */
+function checkParts(
+  scene: FindScene,
+  machine: Machine,
+  call: string,
+  entries: readonly Entry<Machine>[],
+  values: readonly number[],
+): void {
+  const hosts = values.flatMap((value) => entries.find((one) => one.values.includes(value))?.host ?? []);
+  if (!scene.history.isMixed && new Set(hosts).size < hosts.length)
+    scene.fail('two parts of one host', machine, `${call} gives ${values}`);
 }
 
 /** Fails if a set without leases lacks members that it had `before`. */

@@ -24,11 +24,20 @@ const changes = {
 const recentSteps = { claim: 8, watch: 4, toggle: 1, 'update copies': 1, none: 14 };
 
 export type Operation =
-  keyof typeof operations | 'crowd' | 'fill' | 'cover' | 'toggle' | 'update copies' | 'report nodes';
+  | keyof typeof operations
+  | 'crowd'
+  | 'fill'
+  | 'cover'
+  | 'toggle'
+  | 'update copies'
+  | 'update while read'
+  | 'report nodes';
 export type DirectoryOperation = 'claim' | 'watch';
 export type Fault =
   | keyof typeof changes
   | 'late successor'
+  | 'slow successor'
+  | 'pause a reader'
   | 'close while in use'
   | 'restart writers'
   | 'add while apart'
@@ -101,7 +110,14 @@ export function historyOf(seed: number): FindHistory {
     steps.push(stepOf(999, 'return after expiry'));
   else
     steps.push(stepOf(998, 'late successor'), ...(seed % 3 === 1 ? [stepOf(997, 'close while in use')] : []));
-  return { ...history, steps };
+  if (seed % 3 !== 1) steps.push(stepOf(996, seed % 3 === 0 ? 'slow successor' : 'pause a reader'));
+  return { ...history, steps: withOverlaps(history, steps) };
+}
+
+/** Only in a set with leases does one version of a host's elements exclude another. */
+function withOverlaps({ seed, arbiter }: FindHistory, steps: FindHistory['steps']): FindHistory['steps'] {
+  if (kits[arbiter].rule !== 'set with leases') return steps;
+  return [...steps, { index: 995, kind: 'update while read', seed: 1_000 * seed + 995 }];
 }
 
 /** A history whose arbiter merges. Half of them have large sets, and a third have a cluster. */
@@ -111,6 +127,7 @@ export function historyOfSets(seed: number): FindHistory {
   const sized = { ...history, ...extremeSizes[seed % 20] };
   if (sized.arbiter === 'large set' && seed % 7 < 3)
     sized.arbiter = seed % 7 === 0 ? 'large set of a custom arbiter' : 'large set of a plain function';
+  sized.steps = withOverlaps(sized, sized.steps);
   return seed % 3 === 0 ? inCluster(sized) : sized;
 }
 

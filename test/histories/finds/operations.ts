@@ -272,6 +272,23 @@ export const operations: Record<Operation, Action> = {
       if (!(await completes(scene, registering(scene, choose, name, { base })(host)))) return;
   },
 
+  /** One of a name's hosts keeps updating it. Other nodes find it just before, so that their requests cross the announces. */
+  async 'update while read'(scene, choose) {
+    const [name, nodes] = [choose(names), some(choose, scene.timeline.running, 4)];
+    const [host, other] = nodes;
+    if (host === undefined || other === undefined) return;
+    await completes(scene, registering(scene, choose, name)(other));
+    for (let round = 0; round < 8; round++) {
+      const update = registering(scene, choose, name);
+      const updating = scene.sleep(choose([0, 1, 3, 10])).then(() => update(host));
+      for (const one of nodes.filter((node) => scene.timeline.running.includes(node))) {
+        void scene.call(one, `find ${name}`, () => find(scene, one, name, { maxAgeMs: 5_000, agree: 2 }));
+        await scene.sleep(choose([0, 1, 3]));
+      }
+      if (!(await completes(scene, updating))) return;
+    }
+  },
+
   /** An application reports holders as unreachable, and finds their name. That is no fault, so it excuses nothing. */
   async 'report nodes'(scene, choose) {
     const { timeline } = scene;

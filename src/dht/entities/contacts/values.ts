@@ -6,6 +6,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
 import type { Admission } from '../../arbitration/admission.ts';
 import type { Arbitration } from '../../arbitration/arbitrate.ts';
 import { type Copy, isSameHost, NO_STAMP, setCopy, weakestStatusOf } from './copy.ts';
+import { partsOfMerge, withOneVersionOfEachPart } from './parts.ts';
 
 export interface ValuesDeps {
   readonly arbitration: Pick<
@@ -51,6 +52,7 @@ export class Values {
       ...weakestStatusOf(copies),
       stamp: NO_STAMP,
       isMerge: true,
+      parts: isLeasedSet ? partsOfMerge(copies) : undefined,
       silent: copies.some(({ silent }) => silent !== undefined) ? 'parts' : undefined,
     };
   }
@@ -90,6 +92,12 @@ export class Values {
     return copies.filter(
       (copy) => !copies.some((other) => other.stamp > copy.stamp && isSameHost(other, copy)),
     );
+  }
+
+  /** Those of several holders' values that may be merged. */
+  mergeable(copies: readonly Copy[]): readonly Copy[] {
+    const areLeasedSets = copies.length > 1 && copies.every((copy) => this.isLeasedSet(copy));
+    return areLeasedSets ? withOneVersionOfEachPart(copies) : copies;
   }
 
   /** Whether the copy is a merge or a set, and so can combine several hosts' data. */

@@ -3,7 +3,6 @@
 
 import type { ContactId } from '../../../base/id/contact-id.ts';
 import { limits } from '../../../base/limits.ts';
-import { mark } from '../../../base/mark.ts';
 import { AbortScope } from '../../../base/runtime/abort.ts';
 import { LazyMap } from '../../../base/runtime/lazy-map.ts';
 import { Semaphore } from '../../../base/runtime/semaphore.ts';
@@ -135,15 +134,7 @@ export class Winners {
     replacedVersion: EncodedContact | undefined,
   ): Promise<boolean> | undefined {
     if (!this.needsConfirmation(id) && !this.#cachedSetHasRemovedElements(replacedVersion)) return undefined;
-    return this.confirmWinner(id).then(async (isSuperseded) => {
-      // A former holder gets no updates from us, so it may still return elements that we have removed from the
-      // set. This find makes it ask us for the current version.
-      if (this.#cachedSetHasRemovedElements(replacedVersion)) {
-        mark('a find after register still has the replaced part of a set');
-        await this.#deps.finder.findCopy(id, reads.current).catch(() => {});
-      }
-      return isSuperseded;
-    });
+    return this.confirmWinner(id);
   }
 
   /** Whether we have removed elements from a set since `oldVersion`, but our cache still shows them. */

@@ -10,7 +10,7 @@ import type { Leases } from './leases.ts';
 import type { ReadOptions } from './reads.ts';
 import type { SearchDeps } from './search.ts';
 
-export interface CachedResultsDeps extends Pick<SearchDeps, 'options' | 'contacts'> {
+export interface CachedResultsDeps extends Pick<SearchDeps, 'options' | 'contacts' | 'stalls'> {
   readonly leases: Pick<Leases, 'useCached' | 'isStillSilent'>;
 }
 
@@ -32,7 +32,9 @@ export class CachedResults {
       onLease?.(lease);
       return cached ?? MISS;
     }
-    return onLease ? undefined : this.#unrivalledRegistration(id, now - maxAgeMs);
+    return onLease
+      ? undefined
+      : this.#unrivalledRegistration(id, Math.max(now - maxAgeMs, this.#deps.stalls.lastAt(now)));
   }
 
   /** Whether the cache has a contact or a "not found" for a find with default options. The call counts as a use. */

@@ -40,7 +40,6 @@ import { lookupSteps } from './lookup-steps.ts';
 import { type Read, type ReadOptions, readForRetry, readOf } from './reads.ts';
 import { idMayExistError, Search, type SearchDeps, type SearchLimits } from './search.ts';
 import { SharedSearches } from './shared-searches.ts';
-import type { Stalls } from './stalls.ts';
 import { hasHeardEachSide, type SearchContext, verdictOf } from './verdict.ts';
 
 /** `isIncomplete`: the search could not ask some nodes, which may have a better contact. */
@@ -53,7 +52,6 @@ interface Result {
 
 export interface FinderDeps extends SearchDeps, Pick<ListedFindsDeps, 'admission' | 'unreachable'> {
   readonly leases: Pick<Leases, 'open' | 'settle' | 'close' | 'useCached' | 'isStillSilent'>;
-  readonly stalls: Pick<Stalls, 'catchUpMs'>;
   readonly cacheConflicts: Pick<CacheConflicts, 'isOlderThanKnown' | 'rivalOf' | 'resolve'>;
 }
 
@@ -88,10 +86,9 @@ export class Finder {
     if (id === self.contact.id) return contacts.ownCopy(id);
     const { runtime } = this.#deps.options;
     const now = runtime.now();
-    const catchUpMs = stalls.catchUpMs(id, now);
+    stalls.onFind(now);
     if (!options.fresh && (options.agree ?? 1) === 1) {
-      if (catchUpMs !== undefined)
-        await sleep(runtime, Math.min(catchUpMs, (options.timeoutMs ?? Infinity) / 2));
+      if (stalls.isWaking && contacts.held.hasId(id)) await sleep(runtime, 0);
       const cached = this.#cached.resultOf(id, options, now);
       if (cached !== undefined) return cached === MISS ? undefined : cached;
     }

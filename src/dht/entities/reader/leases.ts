@@ -6,7 +6,8 @@
 // has given the result, or this node's own replicas. Sessions stay open anyway, so a result that does not change costs nothing.
 //
 // Invariant: a result is served from the cache, or kept by a watch, only until one of its sources sends a notice, ends, or fails a
-// renewal. The cache serves nothing for longer than limits.cacheMs, which thus bounds the harm of a lost notice.
+// renewal. The cache serves nothing for longer than limits.cacheMs, which thus bounds the harm of a lost notice. Nor does it serve
+// anything from before a stall of this process (`stalls.ts`).
 //
 // A notice only ends the lease. The cached contact stays as the arbiter's incumbent, and nobody searches until somebody needs the id.
 //
@@ -17,6 +18,7 @@
 import type { ContactId } from '../../../base/id/contact-id.ts';
 import { invariant } from '../../../base/invariant.ts';
 import { limits } from '../../../base/limits.ts';
+import { mark } from '../../../base/mark.ts';
 import { LatestMap } from '../../../base/runtime/latest-map.ts';
 import { LazyMap } from '../../../base/runtime/lazy-map.ts';
 import { takeIdsThatFit } from '../../../base/wire/frames.ts';
@@ -31,6 +33,7 @@ import type { Readers } from '../holder/readers/readers.ts';
 import type { WatchHooks } from '../hooks.ts';
 import { Lease, OWN_REPLICAS, type Source } from './lease.ts';
 import { SilentHosts } from './silent-hosts.ts';
+import type { Stalls } from './stalls.ts';
 
 export interface LeasesDeps extends Pick<NodeDeps, 'alarms' | 'contacts'> {
   readonly options: Pick<ResolvedOptions, 'runtime'>;
@@ -38,6 +41,7 @@ export interface LeasesDeps extends Pick<NodeDeps, 'alarms' | 'contacts'> {
   readonly bridges: { readonly localNetworks: readonly string[] };
   readonly readers: Pick<Readers, 'renew' | 'passOn'> | undefined;
   readonly watchHooks: WatchHooks;
+  readonly stalls: Pick<Stalls, 'lastAt'>;
 }
 
 /** A result that no find has used for this long is no longer in use. */
@@ -89,6 +93,10 @@ export class Leases {
   useCached(id: ContactId, now: number): Lease | undefined {
     const lease = this.#latest.get(id);
     if (lease === undefined || lease.hasEnded || now - lease.settledAt > limits.cacheMs) return undefined;
+    if (lease.settledAt < this.#deps.stalls.lastAt(now)) {
+      mark('a find passes over a result from before a stall');
+      return undefined;
+    }
     invariant('a cached result rests on no session that has ended', () =>
       lease.sources.every((source) => source === OWN_REPLICAS || source.endedBy === undefined),
     );

@@ -46,6 +46,7 @@ import { FindTally } from './find-tally.ts';
 import { type Lease, OWN_REPLICAS } from './lease.ts';
 import type { AnsweredStep, Read } from './reads.ts';
 import { Sides } from './sides.ts';
+import type { Stalls } from './stalls.ts';
 import type { Ending, Findings, HolderCounts } from './verdict.ts';
 
 export interface SearchDeps extends AnsweredCopiesDeps {
@@ -64,6 +65,7 @@ export interface SearchDeps extends AnsweredCopiesDeps {
   readonly indirectProbes: Pick<IndirectProbes, 'isAnyHeard'>;
   readonly selfLookup?: Pick<SelfLookup, 'isRunning'>;
   readonly notices: Pick<Notices, 'notifyLoser'>;
+  readonly stalls: Pick<Stalls, 'onFind' | 'isWaking' | 'lastAt'>;
   readonly readers: Pick<Readers, 'grant' | 'freshnessFor'> | undefined;
 }
 
@@ -321,9 +323,7 @@ export class Search {
   async #countOwnCopies(localCopies: readonly Copy[]): Promise<Copy | undefined> {
     const { contacts, self } = this.#deps;
     const grant = this.#ownGrant();
-    const { freshness } = this.#read;
-    const wanted = this.#lease.isInUse ? this.#deps.readers?.freshnessFor(this.#id, freshness) : undefined;
-    const value = await this.#confirm(localCopies, wanted ?? freshness);
+    const value = await this.#confirm(localCopies, this.#freshnessOfOwnCopies());
     this.#recordOwnOffer(grant, value);
     const isRegisteredHere = contacts.registrations.has(this.#id);
     // Our own registration does not count as a holder's response.
@@ -331,6 +331,16 @@ export class Search {
     const isEnough = this.#tally.add(self.contact, 'holder', value, unsureOf(this.#whyOwnCopiesUnsure, true));
     // A node that hosts the id itself always asks other holders too.
     return isEnough && !isRegisteredHere ? value : undefined;
+  }
+
+  /** The hosts may have announced changes while this process stalled. A reader that accepts any age wants no host to be asked. */
+  #freshnessOfOwnCopies(): Freshness {
+    const { readers, stalls, options } = this.#deps;
+    const { freshness } = this.#read;
+    const wanted = (this.#lease.isInUse && readers?.freshnessFor(this.#id, freshness)) || freshness;
+    const now = options.runtime.now();
+    const maxAgeMs = now - stalls.lastAt(now);
+    return maxAgeMs < wanted.maxAgeMs && wanted.maxAgeMs < Infinity ? { ...wanted, maxAgeMs } : wanted;
   }
 
   /** This node's replicas are a source, like those of any other holder. */
@@ -515,7 +525,13 @@ export class Search {
       else if (otherValue !== undefined) confirmedCopies = [...confirmedCopies, otherValue];
     }
     const silentCopies = this.#silentCopiesBeside(confirmedCopies);
-    const value = values.arbitrateWithSilent(confirmedCopies, silentCopies, freshness.alive);
+    const usable = values.mergeable([...confirmedCopies, ...silentCopies]);
+    const usableOf = (copies: readonly Copy[]) => copies.filter((copy) => usable.includes(copy));
+    const value = values.arbitrateWithSilent(
+      usableOf(confirmedCopies),
+      usableOf(silentCopies),
+      freshness.alive,
+    );
     if (value === undefined) return undefined;
     // A losing host may not know of the winner, for example if the two use different transports.
     if (!values.isSet(value) && value.silent !== 'host') this.#notifyLosers(confirmedCopies, value);

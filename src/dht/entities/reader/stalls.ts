@@ -1,66 +1,69 @@
-// Tells a find whether the process may have stalled. Notices and announces may then be waiting in its sockets, and what the node has
-// in memory is old until it has read them.
+// Tells a find when the process has last stalled, or its machine has slept. Notices and announces from that time may still be waiting
+// in its sockets, or be lost.
 //
-// For as long as a find's result can be cached, an alarm is due twice a second. A stall of over a second makes it late.
+// Invariant: no find rests on a result that was cached before a stall, or on a replica that its host has not confirmed since.
+//
+// A stall shows as a late alarm. So for as long as a result can be cached, one is due twice a second. An idle node rests, and may miss
+// a stall of a few seconds. It has nothing cached then, and reads its input once before it looks at its replicas.
 
-import type { ContactId } from '../../../base/id/contact-id.ts';
 import { limits } from '../../../base/limits.ts';
-import type { Alarms } from '../../../base/runtime/alarms.ts';
+import { type Alarms, LONG_STALL_MS } from '../../../base/runtime/alarms.ts';
+import type { ElapsedClock } from '../../../base/runtime/elapsed-clock.ts';
 import type { ResolvedOptions } from '../../options.ts';
-import type { Contacts } from '../contacts/contacts.ts';
-
-const BEAT_MS = 500;
-/** One turn of the event loop is too short: timers can run before any input, and a closed connection takes several turns. */
-const CATCH_UP_MS = 100;
 
 export interface StallsDeps {
-  readonly alarms: Pick<Alarms, 'at'>;
+  readonly alarms: Pick<Alarms, 'after' | 'lastStallAt'>;
   readonly options: Pick<ResolvedOptions, 'runtime'>;
-  readonly contacts: Pick<Contacts, 'held'>;
+  readonly elapsed: Pick<ElapsedClock, 'now' | 'sleptMs'>;
 }
 
 export class Stalls {
   readonly #deps: StallsDeps;
-  /** When the next alarm is due. During a rest, when the last one was. */
-  #beatAt: number;
-  #isBeating = false;
+  #state: 'resting' | 'waking' | 'awake' = 'resting';
   #lastFindAt = 0;
-  #stalledUntil = Number.NEGATIVE_INFINITY;
-  /** Whether a rest has just ended, in which no stall would have shown. */
-  #hasRested = false;
+  #sleptMs = 0;
+  #wokeAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: StallsDeps) {
     this.#deps = deps;
-    this.#beatAt = deps.options.runtime.now();
   }
 
-  /** For how long a find must let the node read its input, if at all. Call it at the start of each find. */
-  catchUpMs(id: ContactId, now: number): number | undefined {
+  /** Whether a rest has just ended, and the node has not read its input since. */
+  get isWaking(): boolean {
+    return this.#state === 'waking';
+  }
+
+  /** Call it at the start of each find. */
+  onFind(now: number): void {
     this.#lastFindAt = now;
-    if (!this.#isBeating) {
-      this.#hasRested = now - this.#beatAt > BEAT_MS;
-      this.#beatNextAt(now);
-    }
-    this.#checkBeat(now);
-    if (now < this.#stalledUntil) return this.#stalledUntil - now;
-    // Nothing is cached after a rest, so only a replica can be old. Most rests have no stall, so one turn must do.
-    return this.#hasRested && this.#deps.contacts.held.hasId(id) ? 0 : undefined;
+    if (this.#state !== 'resting') return;
+    this.#state = 'waking';
+    this.#deps.alarms.after(0, this.#beat);
+    this.#checkForSleep();
   }
 
-  #checkBeat(now: number): void {
-    if (now - this.#beatAt > BEAT_MS) this.#stalledUntil = now + CATCH_UP_MS;
+  /** When the last stall or sleep has ended. A sleep shows with the next beat, because the wall clock is too slow for each find. */
+  lastAt(now: number): number {
+    return Math.max(this.#deps.alarms.lastStallAt(now), this.#wokeAt);
   }
 
-  #beatNextAt(time: number): void {
-    this.#isBeating = true;
-    this.#beatAt = time;
-    this.#deps.alarms.at(time, this.#beat);
+  hasStalledSince(time: number): boolean {
+    this.#checkForSleep();
+    return this.lastAt(this.#deps.options.runtime.now()) > time;
+  }
+
+  #checkForSleep(): void {
+    const { elapsed, options } = this.#deps;
+    elapsed.now();
+    if (elapsed.sleptMs - this.#sleptMs > LONG_STALL_MS) this.#wokeAt = options.runtime.now();
+    this.#sleptMs = elapsed.sleptMs;
   }
 
   readonly #beat = (): void => {
-    const now = this.#deps.options.runtime.now();
-    this.#checkBeat(now);
-    this.#hasRested = this.#isBeating = false;
-    if (now - this.#lastFindAt <= limits.lookupMs + limits.cacheMs) this.#beatNextAt(now + BEAT_MS);
+    const { alarms, options } = this.#deps;
+    this.#checkForSleep();
+    const mayHaveCached = options.runtime.now() - this.#lastFindAt <= limits.lookupMs + limits.cacheMs;
+    this.#state = mayHaveCached ? 'awake' : 'resting';
+    if (mayHaveCached) alarms.after(LONG_STALL_MS, this.#beat);
   };
 }

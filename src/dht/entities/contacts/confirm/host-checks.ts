@@ -127,13 +127,17 @@ export class HostChecks {
     return Promise.resolve(SILENT);
   }
 
-  /** Whether the copy's host is given up, or another node has its address by now. */
+  /** Whether the copy's host is given up or has exited, or another node has its address by now. */
   hasEnded(copy: Copy): boolean {
     const { contacts, routing } = this.#deps;
     const { contact, host, seenAt = Infinity } = copy;
     const isTaken = (address: TransportInfo) => routing.hasOtherNodeAnsweredAt(address, host, seenAt);
+    mark('a successor is silent about a copy from before an exit', () =>
+      contacts.hosts.isFromBeforeExit(copy),
+    );
     return (
       contacts.hosts.hasEnded(copy) ||
+      contacts.hosts.isFromBeforeExit(copy) ||
       (host !== undefined && hasOwnAddress(contact) && addressesOf(contact).every(isTaken))
     );
   }
@@ -184,7 +188,8 @@ export class HostChecks {
       let alarm = alarms.at(queue.askedAt + waitMs, () => {
         const hasHostResponded =
           queue.confirmedBatches > confirmedBatchesAtStart &&
-          queue.confirmedBy === (copy.host ?? queue.confirmedBy);
+          queue.confirmedBy === (copy.host ?? queue.confirmedBy) &&
+          !this.#deps.contacts.hosts.isFromBeforeExit(copy);
         const hasAnnouncedSince = isSeenAfter(copy, queue.askedAt);
         if (hasHostResponded || hasAnnouncedSince) alarm = alarms.at(deadline, () => resolve(TRUSTED));
         else resolve(SILENT);
@@ -205,15 +210,16 @@ export class HostChecks {
       queue.askedAt = this.#now;
       try {
         await this.#askAboutBatch(batch, queue.askedAt);
-        const types = (await Promise.all(batch.map(({ promise }) => promise))).map(({ type }) => type);
+        const results = await Promise.all(batch.map(({ promise }) => promise));
+        const types = results.map(({ type }) => type);
         // A process that is starting says nothing about its predecessor.
         if (types.some((type) => type !== 'silent'))
           this.#deps.contacts.hosts.report(copy, { type: 'responded', askedAt: queue.askedAt });
         // A new process at the host's address responds too, but gives no reason to trust the copies of the old one.
-        const confirmed = types.includes('silent') ? undefined : batch[types.indexOf('confirmed')]?.copy;
-        if (confirmed === undefined) continue;
+        const confirmed = results.find((result) => result.type === 'confirmed');
+        if (confirmed === undefined || types.includes('silent')) continue;
         queue.confirmedBatches++;
-        queue.confirmedBy = confirmed.host;
+        queue.confirmedBy = confirmed.copy.host;
       } catch (error) {
         if (this.#queues.get(hostKey) !== queue) return;
         const confirmation = this.#recordFailure(copy, error, queue.askedAt);

@@ -12,13 +12,16 @@ import { asMerge, type Copy, type Silent } from '../copy.ts';
 const SILENCE_ON_WIRE: Record<Silent, Silence> = { host: 'all', parts: 'some', winner: 'some' };
 /** On the wire, this lifetime marks a copy that its host has not confirmed. */
 const UNCONFIRMED_TTL = 0;
+/** Their number takes one byte. Only a bridge can have merged more. */
+const MAX_LISTED_PARTS = 255;
 
 /** Converts a stored copy to its form in a FIND-NODE response, in which times are relative to `now`. */
 export function copyToWire(copy: Copy, now: number): Exact {
   const { contact, expiresAt, status, stamp, host, leaseMs, silent, isGivenUp } = copy;
   const isMerge = copy.isMerge || contact.isLarge;
   const silence = silent === undefined ? 'none' : isGivenUp ? 'givenUp' : SILENCE_ON_WIRE[silent];
-  const facts = { stamp, host, leaseMs, ageMs: ageToSend(copy, now), isMerge, silence };
+  const parts = copy.isMerge && (copy.parts?.length ?? 0) <= MAX_LISTED_PARTS ? copy.parts : undefined;
+  const facts = { stamp, host, leaseMs, ageMs: ageToSend(copy, now), isMerge, silence, parts };
   const remainingMs = Math.min(Math.max(0, expiresAt - now), limits.registrationMs);
   const needsConfirmation = status === 'unconfirmed' && !isMerge;
   return { contact, ttlMs: needsConfirmation ? UNCONFIRMED_TTL : remainingMs, facts };
@@ -48,7 +51,7 @@ export function copyFromWire(
     silent: whichHostWasSilent(facts),
     ...(facts.silence === 'givenUp' && { isGivenUp: true }),
   };
-  return facts.isMerge || contact.isLarge ? asMerge(copy) : copy;
+  return facts.isMerge || contact.isLarge ? { ...asMerge(copy), parts: facts.parts } : copy;
 }
 
 /**
