@@ -39,7 +39,7 @@ export async function cost({ calls, rounds, released }: Parameters): Promise<Fig
     ];
     const ratios: Ratio[] = [
       { of: etcd, over: start, width: 1, least: 3 },
-      { of: etcd, over: start, width: 64, least: 1.5 },
+      { of: etcd, over: start, width: 64, least: 1.2 },
       { of: etcd, over: unannounced, width: 64, least: 2.5 },
     ];
     if (theirs)

@@ -1,4 +1,6 @@
 // Limits the work that peers cause in one turn of the event loop. Long jobs run in parts, round-robin.
+//
+// The budget is refilled in the turn after it is used up, however many turns that took. So a node with little work sets few timers.
 
 import type { Runtime, Timer } from '../contracts/runtime.ts';
 
@@ -8,8 +10,7 @@ export class TickBudget {
   // Bounded by the sessions: each has at most one waiting job.
   readonly #waiting: (() => void)[] = [];
   #left: number;
-  /** Fires when the current turn of the event loop ends. `undefined` until a part runs in that turn. */
-  #turnEnd: Timer | undefined;
+  #refill: Timer | undefined;
   #isClosed = false;
 
   /** `max` is the number of parts in one turn. */
@@ -21,25 +22,24 @@ export class TickBudget {
 
   /** Returns `undefined` if the next part may run now, or else a promise to wait for. */
   next(): Promise<void> | undefined {
-    this.#count();
     if (this.#left === 0) return new Promise((resolve) => void this.#waiting.push(resolve));
-    this.#left--;
+    this.#use(1);
     return undefined;
   }
 
   /** Drops the waiting jobs. */
   close(): void {
     this.#isClosed = true;
-    this.#turnEnd?.cancel();
+    this.#refill?.cancel();
   }
 
-  #count(): void {
-    if (this.#isClosed) return;
-    this.#turnEnd ??= this.#runtime.setTimer(0, () => {
-      this.#turnEnd = undefined;
+  #use(parts: number): void {
+    this.#left -= parts;
+    if (this.#left > 0 || this.#isClosed) return;
+    this.#refill = this.#runtime.setTimer(0, () => {
       const due = this.#waiting.splice(0, this.#max);
-      this.#left = this.#max - due.length;
-      if (due.length > 0) this.#count();
+      this.#left = this.#max;
+      this.#use(due.length);
       for (const resolve of due) resolve();
     });
   }

@@ -43,18 +43,25 @@ export function answerFindNode(request: FindNode, session: Session, deps: FindNo
  * @param hasTarget Whether the response also has a usable contact of the target, which may end the lookup.
  */
 export function closestNodesFor(
-  { target, exactWillDo, known, isJoining }: FindNode,
+  request: FindNode,
   session: Session,
   deps: ClosestNodesDeps,
   hasTarget: boolean,
 ): readonly EncodedContact[] {
   const { options, routing, joiners } = deps;
-  const key = 'id' in target ? keyOf(target.id) : target.key;
+  const { exactWillDo, known, isJoining } = request;
+  const key = keyOfTarget(request);
   if (known !== undefined) return closestNodesBeyond(known, key, session, deps);
   // Unless we are among the k closest, always name nodes so that the lookup continues.
   if (exactWillDo && hasTarget && !routing.isTooFarToHold(key, reachOf(session))) return [];
   const closest = closestOthers(options.k, key, session, deps);
   return isJoining ? closest.map((node) => joiners.latestProcessOf(node)) : closest;
+}
+
+/** An announce is aimed at its first contact, whose key is known by now. */
+export function keyOfTarget({ target, announced: [first] }: FindNode): Key {
+  if (!('id' in target)) return target.key;
+  return first?.hasId(target.id) ? first.key : keyOf(target.id);
 }
 
 /** Kademlia's rule. The asker is left out, so there is one spare node. */

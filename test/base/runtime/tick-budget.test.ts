@@ -25,9 +25,18 @@ describe('TickBudget', () => {
     expect(shifts.next()).to.be.a('promise');
   });
 
-  it('leaves no timer when it is closed', () => {
+  it('sets no timer until it is used up', () => {
     const runtime = new VirtualRuntime();
     const shifts = new TickBudget(runtime, 2);
+    void shifts.next();
+    expect(runtime.pendingTimers).to.equal(0);
+    void shifts.next();
+    expect(runtime.pendingTimers).to.equal(1);
+  });
+
+  it('leaves no timer when it is closed', () => {
+    const runtime = new VirtualRuntime();
+    const shifts = new TickBudget(runtime, 1);
     void shifts.next();
     shifts.close();
     void shifts.next();

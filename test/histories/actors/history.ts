@@ -43,6 +43,7 @@ export function historyOf(seed: number): ActorHistory {
     replicas: choose([3, 3, 5, 20]),
     idleMs: choose([300, 3_000, 15_000]),
     announce: choose([true, true, false]),
+    ...(seed % 100 === 57 && { nodes: 100, replicas: 5 }),
     conditions: conditionsOf(seed),
     steps: numbered(
       seed,

@@ -80,6 +80,7 @@ export const BULK = 20;
 
 /** Nodes and k. In a network of up to k nodes, finds reach the host itself, which hides faults. */
 const sizes = weighted({ '3 4': 4, '8 4': 22, '8 20': 3, '25 4': 7, '25 20': 2, '60 4': 1, '60 20': 1 });
+const LARGEST = { nodes: 100, k: 20, replicas: 5, hasBulk: false };
 const calmWaits = [0, 50, 1_000, 4_000, 12_000, 33_000];
 const faultWaits = [0, 0, 5, 20, 300, 1_000, 4_000, 12_000, 36_000];
 
@@ -171,6 +172,7 @@ function variantOf(seed: number, weights: Partial<Record<Variant, number>>): Fin
     hasKeepers: !isSet(kits[history.arbiter].rule),
     hasReaders: oneIn(chooser(seed + 0.625e9), 2),
     isPrefixed: variant === 'prefixed',
+    ...(seed % 100 === 57 && LARGEST),
     ...(choose([false, true]) && history.k === 20 && !history.replicas && { replicas: choose([4, 5]) }),
   };
 }
@@ -199,6 +201,7 @@ function mergingHistoryOf(seed: number): FindHistory {
   return {
     ...{ seed, nodes, k, arbiter: seed % 2 === 0 ? 'covering set' : 'custom set', seeds: 2 },
     ...{ isMixed: false, hasDialOnly: false, hasKeys: false, hasBulk: false },
+    conditions: { hasSecret: conditionsOf(seed).hasSecret === true },
     steps: numbered(seed, [...round(), ...round()]),
   };
 }

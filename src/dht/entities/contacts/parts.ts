@@ -11,14 +11,15 @@ import { prefixOf } from '../../../base/id/prefix.ts';
 import { mark } from '../../../base/mark.ts';
 import { placeOf } from '../../../base/wire/addresses.ts';
 import type { PartVersion } from '../../../base/wire/messages.ts';
-import { type Copy, type HostCopy, hasOwnAddress } from './copy.ts';
+import { type Copy, type HostCopy, hasOwnAddress, NO_STAMP } from './copy.ts';
 
 // Each response lists all parts, so a host's tag is computed once for each of its contacts.
 const tags = new WeakMap<Uint8Array, number>();
 
-/** `undefined` for a merge that does not list its parts. */
+/** `undefined` for a merge that does not list its parts, and for a set from a cluster's list, which has no stamp. */
 export function partsOf(copy: Copy): readonly PartVersion[] | undefined {
-  return copy.isMerge ? copy.parts : [[tagOf(copy), copy.stamp]];
+  if (copy.isMerge) return copy.parts;
+  return copy.stamp === NO_STAMP ? undefined : [[tagOf(copy), copy.stamp]];
 }
 
 export function partsOfMerge(copies: readonly Copy[]): readonly PartVersion[] | undefined {

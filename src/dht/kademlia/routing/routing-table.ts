@@ -16,7 +16,7 @@ export interface TableEntry {
   readonly key: Key;
   /** `key` again, under the name that `k-bucket` requires. */
   readonly id: Key;
-  /** The first 32 bits of the key. */
+  /** The first 32 bits of the key, with a sign. V8 stores larger numbers as heap objects, which slows each scan. */
   readonly prefix: number;
   readonly bucket: number;
   /** The arbiter's result. */
@@ -121,7 +121,7 @@ export class RoutingTable {
     this.#buckets.add({
       key,
       id: key,
-      prefix: prefixOf(key),
+      prefix: prefixOf(key) | 0,
       bucket,
       contact: contactToStore,
       sent: contact,
