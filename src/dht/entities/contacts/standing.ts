@@ -1,13 +1,15 @@
 // What a node knows about whether a host runs, and the one function that changes it. `hosts.ts` keeps the result.
 //
 // A *doubt* comes first: a session has ended, another node has taken the address, or a response is late. The host must then confirm
-// its copies again, however young those are. A doubt is no verdict, since proxies hang up too. Only failed checks make a host *absent*:
+// its copies again, however young those are. A doubt is no verdict, since proxies hang up too. A holder checks the host when
+// a reader needs one of its copies (`confirm/host-checks.ts`), and every 5 seconds after a failure. Failed checks make a host *absent*:
 //
 //            a check fails            a check fails 30 s later
 //   living ----------------> silent --------------------------> givenUp
 //
 // A host has `exited` once its own address has refused a check, and is `dead` once the cluster says so. Finds still return the
-// contacts of a silent host, because one failed check does not tell a crash from a short outage. The other three have *ended*.
+// contacts of a silent host, because one failed check does not tell a crash from a short outage. The other three have *ended*. Their
+// copies stay stored until they expire or room is needed.
 //
 // Invariant: any response of its process makes a host living again. So does an announce, unless the host is dead: it may have been sent before
 // that verdict. Each of its copies stays in doubt until it is confirmed. Another holder's word can begin a silence, but changes none
@@ -97,7 +99,10 @@ export function transition(standing: Standing, news: News, now: number): Standin
   }
 }
 
-/** Whether a holder may now say something else about the host's copies, so that their readers need a notice. */
+/**
+ * Whether a holder may now say something else about the host's copies, so that `holder/readers/readers.ts` must send notices. A host
+ * that is given up needs none: readers cache a silent host's contact only briefly, and watches have left it out already.
+ */
 export function needsNotice(before: Standing, news: News, after: Standing): boolean {
   if (news.type === 'linkEnded' || Boolean(before.doubt?.isLate) !== Boolean(after.doubt?.isLate))
     return true;

@@ -9,7 +9,9 @@
 //    and the book of each sends its contact or withdrawal (`books/book.ts`).
 // 3. The holders respond with any conflicting contacts (`publish/answers.ts`). The call may retry with a
 //    newer version. If another running host still wins, `winners.ts` emits `displaced`.
-// 4. A book sends again what its holder has missed. Timers and events republish the
+// 4. The call resolves when its placement has ended and another node has stored the contact. It rejects if most holders
+//    have refused it, or if none confirms it in time (`writes.ts`).
+// 5. A book sends again what its holder has missed. Timers and events republish the
 //    contact before its replicas expire (`republish-schedule.ts`, `republish-triggers.ts`).
 //
 // Invariant: the local registration is the source of truth, and the holders converge on its latest state.

@@ -46,7 +46,7 @@ export class Lease {
   /** Set if the result's host does not respond. */
   silence: Silence | undefined;
   /** How many watches, and readers of a bridge, rest on this lease. */
-  keeperCount = 0;
+  userCount = 0;
   settledAt = 0;
   renewedAt = 0;
   usedUntil = 0;
@@ -131,7 +131,7 @@ export class Lease {
 
   /** Whether a watch rests on this lease. The cache may keep it for longer. */
   get hasWatcher(): boolean {
-    return this.isWatched && this.keeperCount > 0;
+    return this.isWatched && this.userCount > 0;
   }
 
   /** Whether to renew the lease in this round. A few finds in a row are no use yet. */

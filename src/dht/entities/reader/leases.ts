@@ -85,8 +85,8 @@ export class Leases {
     const former = this.#latest.get(lease.id);
     const evicted = this.#latest.set(lease.id, lease);
     lease.silence = this.#silentHosts.record(result, former?.silence, now);
-    if (former?.keeperCount === 0) this.#drop(former);
-    if (evicted?.keeperCount === 0) this.#drop(evicted);
+    if (former?.userCount === 0) this.#drop(former);
+    if (evicted?.userCount === 0) this.#drop(evicted);
   }
 
   /** The lease under which the cache may serve the id. The call counts as a use. */
@@ -116,11 +116,11 @@ export class Leases {
 
   /** Keeps the lease for a watch, or for the reader of a bridge, even if the cache evicts its result or has a later one. */
   keep(lease: Lease): void {
-    lease.keeperCount++;
+    lease.userCount++;
   }
 
   release(lease: Lease): void {
-    if (--lease.keeperCount > 0) return;
+    if (--lease.userCount > 0) return;
     lease.usedUntil = Math.min(lease.usedUntil, this.#now);
     if (this.#latest.get(lease.id) !== lease) this.#drop(lease);
   }
@@ -137,7 +137,7 @@ export class Leases {
     for (const lease of this.#latest.values()) {
       if (now - lease.usedUntil <= limits.cacheMs) continue;
       this.#latest.delete(lease.id);
-      if (lease.keeperCount === 0) this.#drop(lease);
+      if (lease.userCount === 0) this.#drop(lease);
     }
   }
 
@@ -154,7 +154,7 @@ export class Leases {
   /** The id's other leases last. Bridges rest on each other, and would otherwise pass one notice round for ever. */
   #end(lease: Lease): void {
     this.#drop(lease);
-    if (lease.keeperCount === 0) return;
+    if (lease.userCount === 0) return;
     this.#deps.watchHooks.onOutdated(lease.id, lease);
     this.#deps.readers?.passOn(lease);
   }

@@ -235,6 +235,7 @@ export class Search {
     return this.#beforeDeadline(hasMajority, 'the closest nodes are late');
   }
 
+  /** The roll call names refusing holders only if all of them refuse. */
   get doAllHoldersRefuse(): boolean {
     return this.#rollCall !== undefined && this.#rollCall.refusingHolders().length > 0;
   }

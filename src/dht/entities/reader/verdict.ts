@@ -171,7 +171,7 @@ function retryOrReject(retryKind: RetryKind, why: string, { hasTimeToRetry }: Se
   return hasTimeToRetry ? { type: 'again', retryKind } : { type: 'unknown', why };
 }
 
-/** Reports "not found", unless there is time for a retry that could reveal a copy. Each kind runs only once. */
+/** Reports "not found", unless there is time for one retry that could reveal a copy. */
 function retryOrReportAbsent(findings: Findings, context: SearchContext): Verdict {
   if (!context.hasTimeToRetry) return { type: 'absent' };
   if (findings.hasSeenEndedCopy && !context.confirmsEveryCopy)

@@ -3,9 +3,11 @@
 // `send` packs them into frames. What the receiver misses stays in the backlog, which is sent again after a quarter of a
 // second, and then less and less often, down to every 5 seconds. The backlog is given up 3 minutes after its last entry.
 //
-// Invariant: an id leaves a book only after a receipt for its latest state, or when the receiver is given up. That state is
-// checked for each frame, so one that has been replaced is never sent. Only limits.backlogs books have a backlog at a time.
-// What a further receiver misses waits for the id's next placement.
+// Invariant: an id stays in a book until a receipt for its latest state, until nothing is left to send, or until the receiver is
+// given up. That state is checked for each frame, so one that has been replaced is never sent.
+//
+// Memory bounds that. Only limits.backlogs books have a backlog at a time, each with at most MAX_WITHDRAWALS withdrawals. What
+// a further receiver misses waits for the id's next placement.
 
 import { DisgoverError } from '../../../../base/errors.ts';
 import type { ContactId } from '../../../../base/id/contact-id.ts';

@@ -63,7 +63,7 @@ interface Timing {
 }
 
 /** A `missing` node keeps its place among the holders, and an `absent` one does not. */
-type Standing = 'present' | 'missing' | 'absent';
+type Presence = 'present' | 'missing' | 'absent';
 
 /** The running sends to holders and relays. */
 type Sends = Map<KnownNode | EncodedContact, Promise<unknown>>;
@@ -98,7 +98,7 @@ export class Placement {
   readonly #job: Job & Timing;
   readonly #items: readonly Item[];
   // These have at most one entry for each node that the rounds have chosen.
-  readonly #standings = new Map<KnownNode, Standing>();
+  readonly #presences = new Map<KnownNode, Presence>();
   readonly #reached = new Set<KnownNode>();
   readonly #late = new Map<KnownNode, Promise<unknown>>();
   readonly #startedAt: number;
@@ -170,35 +170,35 @@ export class Placement {
       for (const nodes of byTransport) {
         let [rank, present] = [0, 0];
         visitClosest(nodes, item.prefix, (known) => {
-          const standing = this.#standingOf(known);
-          if (standing === 'absent') return false;
+          const presence = this.#presenceOf(known);
+          if (presence === 'absent') return false;
           const isHolder = rank++ < holderCount;
           if (isHolder) item.holders.push(known);
-          if (standing === 'present') item.receivers.push(known);
-          if ((isHolder || standing === 'present') && !item.marked.includes(known)) {
+          if (presence === 'present') item.receivers.push(known);
+          if ((isHolder || presence === 'present') && !item.marked.includes(known)) {
             item.marked.push(known);
             const page = pages.get(known) ?? [];
             if (page.push(item) === 1) pages.set(known, page);
           }
-          return standing === 'present' && ++present === receiverCount;
+          return presence === 'present' && ++present === receiverCount;
         });
       }
     }
     return pages;
   }
 
-  #standingOf(known: KnownNode): Standing {
-    let standing = this.#standings.get(known);
-    if (standing !== undefined) return standing;
+  #presenceOf(known: KnownNode): Presence {
+    let presence = this.#presences.get(known);
+    if (presence !== undefined) return presence;
     const { liveness, routing, lookupRunner } = this.#deps.node;
     const { node } = known;
     // Such a node counts only for as long as others still name it.
     const isLost = liveness.isGone(node) || liveness.isSilentTooLong(node);
     const isStale = isLost && !routing.has(node) && known.heardAt < this.#startedAt;
     if (isStale) this.#deps.map.forget(node);
-    standing = isStale ? 'absent' : lookupRunner.isEligible(node) ? 'present' : 'missing';
-    this.#standings.set(known, standing);
-    return standing;
+    presence = isStale ? 'absent' : lookupRunner.isEligible(node) ? 'present' : 'missing';
+    this.#presences.set(known, presence);
+    return presence;
   }
 
   /** Hands the pages to the books, and waits for the receipts. */
@@ -207,9 +207,9 @@ export class Placement {
     const { change } = this.#job;
     const sends: Sends = new Map();
     // If all nodes have failed, the fault may have been ours.
-    const isLastResort = isFirstRound && ![...this.#standings.values()].includes('present');
+    const isLastResort = isFirstRound && ![...this.#presences.values()].includes('present');
     for (const [known, items] of pages) {
-      if (this.#standings.get(known) === 'missing' && !isLastResort) {
+      if (this.#presences.get(known) === 'missing' && !isLastResort) {
         mark('a claim has skipped an unresponsive holder', () =>
           items.some(({ contact }) => contact.leaseMs),
         );
@@ -259,8 +259,8 @@ export class Placement {
     else this.#onFailed(known, 'missing');
   }
 
-  #onFailed(known: KnownNode, standing: Standing): void {
-    if (this.#standings.get(known) !== 'absent') this.#standings.set(known, standing);
+  #onFailed(known: KnownNode, presence: Presence): void {
+    if (this.#presences.get(known) !== 'absent') this.#presences.set(known, presence);
     this.#reached.delete(known);
     this.#failures++;
   }
