@@ -36,7 +36,7 @@ export function stubLookupDeps(node: LookupStubs): LookupRunnerDeps {
     bridges: node.bridges ?? { contacts: [] },
     peers: { startNodes: start },
     pool: { get: () => undefined, roundTripOf: () => ({ lateMs }) as never },
-    roundTrip: { deadlineMs: 500, fewMs: () => lateMs },
+    roundTrip: { ms: undefined, deadlineMs: 500, fewMs: () => lateMs },
     routing: {
       isQuarantined: (id, contact) => isEligible?.(id, contact) === false,
       hasNoRecentFailure: true,

@@ -57,6 +57,28 @@ describe('Holder.contactToServe', () => {
     expect((await world.runtime.run(Promise.resolve(served)))?.contact.contact.data).to.eql(['living']);
   });
 
+  it('has the asker confirm a young copy whose host has hung up, if a handoff has used up the wait', async () => {
+    const { world, serve } = holding();
+    const copy = world.copy(thing, 1_000);
+    world.contacts.held.set(thing.id, [copy]);
+    const withoutWait = { ...usual, waitMs: 0 };
+    expect((await serve(withoutWait))?.facts.ageMs).to.equal(1_000);
+    world.contacts.hosts.report(copy, { type: 'linkEnded' });
+    expect((await serve(withoutWait))?.facts.ageMs).to.be.above(limits.registrationMs);
+  });
+
+  it('leaves a killed host out of a set with leases, even if a handoff has used up the wait', async () => {
+    const world = new AskedHosts(union, isLeased);
+    const parts = ['living', 'killed'].map((host) => world.copy(hostedAt(host, { data: [host] }), 1_000));
+    const killed = parts[1] as HostCopy;
+    world.contacts.held.set(thing.id, parts);
+    world.contacts.hosts.report(killed, { type: 'linkEnded' });
+    world.contacts.hosts.report(killed, { type: 'refused', askedAt: world.now });
+    const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderDeps);
+    const served = holder.contactToServe(thing.id, { ...usual, waitMs: 0 });
+    expect((await world.runtime.run(Promise.resolve(served)))?.contact.contact.data).to.eql(['living']);
+  });
+
   it('leaves the confirmation to the asker when too many answers wait', () => {
     const { holder } = holding();
     for (let i = 0; i < limits.answersWaiting; i++) void holder.contactToServe(thing.id, usual);
