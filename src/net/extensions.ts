@@ -76,6 +76,19 @@ export class Extensions {
     return this.#ask('find', id);
   }
 
+  /** The hosts' parts of what `find` returns. `undefined` if no extension names them. */
+  partsOf(id: ContactId): readonly (readonly [host: ContactId, part: EncodedContact])[] | undefined {
+    for (const extension of this.#attached) {
+      const parts = this.#guard(extension.tag, () => extension.parts?.(id));
+      if (!parts?.size) continue;
+      return [...parts].flatMap(([host, contact]) => {
+        const part = encodedAs(id, contact);
+        return part === undefined ? [] : [[host, part] as const];
+      });
+    }
+    return undefined;
+  }
+
   latest(id: ContactId): EncodedContact | undefined {
     return this.#ask('latest', id) ?? this.find(id);
   }
@@ -106,8 +119,8 @@ export class Extensions {
     for (const extension of this.#attached) {
       if (extension[method] === undefined) continue;
       const contact = this.#guard(extension.tag, () => extension[method]?.(id));
-      const encoded = contact === undefined ? undefined : EncodedContact.encode(contact);
-      if (encoded instanceof EncodedContact && encoded.id === id) return encoded;
+      const encoded = contact === undefined ? undefined : encodedAs(id, contact);
+      if (encoded !== undefined) return encoded;
     }
     return undefined;
   }
@@ -286,4 +299,10 @@ export function ignoresVisit({ shunsVisits }: Extension, { isVisit }: Session): 
 function endOf({ isGoodbye, endedBy }: Session): SessionEnd {
   if (isGoodbye) return 'goodbye';
   return endedBy !== undefined && BENIGN_CODES.has(endedBy.code) ? 'idle' : 'lost';
+}
+
+/** `undefined` if an extension has returned something that is no contact of the id. */
+function encodedAs(id: ContactId, contact: Contact): EncodedContact | undefined {
+  const encoded = EncodedContact.encode(contact);
+  return encoded instanceof EncodedContact && encoded.id === id ? encoded : undefined;
 }

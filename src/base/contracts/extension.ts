@@ -64,6 +64,11 @@ export interface Extension {
    * `fresh`, the node also asks the network, and the arbiter decides.
    */
   find?(id: ContactId): Contact | undefined;
+  /**
+   * The registrations that the result of `find` is merged from, by the node ids of their hosts. The node uses them for a set
+   * with leases, so that it can leave out a part of which it has a later version.
+   */
+  parts?(id: ContactId): ReadonlyMap<ContactId, Contact>;
   /** The newest known version of an id, even if `find` omits it. `node.register` creates a newer one. */
   latest?(id: ContactId): Contact | undefined;
   /** The contact of an id that a living or restarting host has, even if `find` omits it. No claim wins. */

@@ -166,6 +166,11 @@ export class Exchange implements Extension {
     return this.directory.find(id)?.contact;
   }
 
+  parts(id: ContactId): ReadonlyMap<ContactId, Contact> {
+    const counting = this.directory.listings(id).filter(({ status }) => status === 'counts');
+    return new Map(counting.map(({ origin, contact }) => [origin, contact.contact]));
+  }
+
   latest(id: ContactId): Contact | undefined {
     return this.#list.latest(id);
   }

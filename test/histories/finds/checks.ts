@@ -152,10 +152,7 @@ function compare(
   scene.fail(kind, machine, `${text}. Entries: ${entries.map((one) => describe(scene, one)).join(', ')}`);
 }
 
-/**
- * A set with leases has one part of each host. Across a bridge it may have two, since no holder knows the hosts of both sides. So may
- * a find that merges the holders' set with a cluster's list.
- */
+/** A set with leases has one part of each host. Across a bridge it may have two, since no holder knows the hosts of both sides. */
 function checkParts(
   scene: FindScene,
   machine: Machine,
@@ -164,8 +161,7 @@ function checkParts(
   values: readonly number[],
 ): void {
   const hosts = values.flatMap((value) => entries.find((one) => one.values.includes(value))?.host ?? []);
-  const mergesList = scene.history.members !== undefined && /fresh|agree|^watch|^register/.test(call);
-  if (!scene.history.isMixed && !mergesList && new Set(hosts).size < hosts.length)
+  if (!scene.history.isMixed && new Set(hosts).size < hosts.length)
     scene.fail('two parts of one host', machine, `${call} gives ${values}`);
 }
 

@@ -16,7 +16,7 @@ import { type Copy, type HostCopy, hasOwnAddress, NO_STAMP } from './copy.ts';
 // Each response lists all parts, so a host's tag is computed once for each of its contacts.
 const tags = new WeakMap<Uint8Array, number>();
 
-/** `undefined` for a merge that does not list its parts, and for a set from a cluster's list, which has no stamp. */
+/** `undefined` for a merge that does not list its parts, and for a whole set from an extension's list, which has no stamp. */
 export function partsOf(copy: Copy): readonly PartVersion[] | undefined {
   if (copy.isMerge) return copy.parts;
   return copy.stamp === NO_STAMP ? undefined : [[tagOf(copy), copy.stamp]];
@@ -42,6 +42,12 @@ export function withOneVersionOfEachPart(sets: readonly Copy[]): readonly Copy[]
   });
   mark('a reader leaves out a set with another version of a part', () => leftOut.length > 0);
   return sets.filter((set) => !leftOut.includes(set));
+}
+
+/** The copies whose hosts have no part in the set. */
+export function withoutHostsOf(set: Copy, copies: readonly Copy[]): readonly Copy[] {
+  const present = new Set(partsOf(set)?.map(([tag]) => tag));
+  return copies.filter((copy) => copy.isMerge || !present.has(tagOf(copy)));
 }
 
 function byPreference(a: Copy, b: Copy): number {
