@@ -44,6 +44,14 @@ export function withOneVersionOfEachPart(sets: readonly Copy[]): readonly Copy[]
   return sets.filter((set) => !leftOut.includes(set));
 }
 
+/** Whether both sets name their parts, and have the same hosts. The versions may differ. */
+export function haveSameHosts(a: Copy, b: Copy): boolean {
+  const [ofA, ofB] = [partsOf(a), partsOf(b)];
+  if (!a.isMerge || ofA === undefined || ofA.length !== ofB?.length) return false;
+  const stamps = new Map(ofB);
+  return ofA.every(([tag]) => stamps.has(tag));
+}
+
 /** The copies whose hosts have no part in the set. */
 export function withoutHostsOf(set: Copy, copies: readonly Copy[]): readonly Copy[] {
   const present = new Set(partsOf(set)?.map(([tag]) => tag));

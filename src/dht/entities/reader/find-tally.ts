@@ -7,6 +7,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.ts';
 import type { Unsure } from '../../../base/wire/messages.ts';
 import { isDialableWith } from '../../../base/wire/reach.ts';
 import { type Copy, isSameHost } from '../contacts/copy.ts';
+import { haveSameHosts } from '../contacts/parts.ts';
 import type { Values } from '../contacts/values.ts';
 import type { HolderCounts } from './verdict.ts';
 
@@ -177,8 +178,10 @@ export class FindTally {
     // Compare only copies from nodes with the same transports. Other transports reach other hosts of the set.
     const group = this.#votingGroupOf.get(copy);
     const votes = this.#confirmedCopies.filter((other) => this.#votingGroupOf.get(other) === group);
-    const hasMajority = ({ contact }: Copy) =>
-      votes.filter((vote) => vote.contact.equals(contact)).length > votes.length / 2;
+    // Sets with leases agree if they have the same hosts, since one of those may be in the middle of an update.
+    const hasMajority = (one: Copy) =>
+      votes.filter((vote) => vote.contact.equals(one.contact) || haveSameHosts(vote, one)).length >
+      votes.length / 2;
     const majority = hasMajority(copy) ? undefined : votes.find(hasMajority);
     const mayBeOutdated = hasSilentParts(copy) && !copy.isGrowOnly;
     return majority !== undefined && (mayBeOutdated || this.#values.excludeEachOther(majority, copy));

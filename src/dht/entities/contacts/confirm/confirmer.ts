@@ -17,6 +17,7 @@ import {
   type HostCopy,
   hasOwnAddress,
   isHostCopy,
+  isSameHost,
   isUsableUnasked,
 } from '../copy.ts';
 import type { HostChecks } from './host-checks.ts';
@@ -149,8 +150,17 @@ class ConfirmationRound {
       this.#recordUnanswered(copy, confirmation);
       return;
     }
-    if (confirmation.type === 'confirmed') this.#candidates.add(confirmation.copy);
+    if (confirmation.type === 'confirmed') this.#addConfirmed(confirmation.copy);
     if (confirmation.better !== undefined) this.#followReferral(confirmation.better);
+  }
+
+  /** A holder may have two versions of a client-only host, from different relays. A set with leases must not merge both. */
+  #addConfirmed(copy: HostCopy): void {
+    if (!hasOwnAddress(copy.contact) && this.#deps.arbitration.isLeasedSet(copy.contact))
+      for (const other of this.#candidates)
+        if (other.stamp < copy.stamp && isSameHost(other, copy) && !this.#pendingChecks.has(other))
+          this.#candidates.delete(other);
+    this.#candidates.add(copy);
   }
 
   /** Handles a copy whose host did not respond (`silent`), or could not be asked (`trusted`). */
