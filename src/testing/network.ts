@@ -38,6 +38,11 @@ export interface SimulatedNetworkOptions {
   readonly closedPorts?: DialFailure;
   /** A link that carries nothing for this long is cut for good, as by a NAT. Neither end is told. Default: never. */
   readonly idleTimeoutMs?: number;
+  /**
+   * Whether the frames that arrive at the same time on one link are read in one event, as from a socket. No promise then settles
+   * between them. Default false.
+   */
+  readonly coalesce?: boolean;
 }
 
 export interface NetworkCounts {
@@ -56,7 +61,7 @@ const RETRANSMISSION_MS = [200, 400, 800, 1_600];
 
 /**
  * The network for `memory({ network, host })`. Nodes that should fail independently need different hosts.
- * Each direction of a link keeps its frames in order, and never skips one. Every arrival is a separate event, even at latency 0.
+ * Each direction of a link keeps its frames in order, and never skips one. Without `coalesce`, every arrival is a separate event, even at latency 0.
  */
 export class SimulatedNetwork implements MemoryNetwork {
   /** The listener at each `host:port`; one entry for each transport that listens. */
@@ -73,6 +78,7 @@ export class SimulatedNetwork implements MemoryNetwork {
   /** The hosts in `from` do not reach those in `to`. A partition consists of the cuts between its groups. */
   readonly #cuts = new Set<{ readonly from: ReadonlySet<string>; readonly to: ReadonlySet<string> }>();
   readonly #random: () => number;
+  readonly #coalesces: boolean;
   #latency: Latency = 0;
   #drawLatency: DrawLatency = () => 0;
   #atCut: DialFailure = 'silent';
@@ -85,6 +91,7 @@ export class SimulatedNetwork implements MemoryNetwork {
       cuts: 'other',
       closedPorts: 'other',
       idleTimeoutMs: 'other',
+      coalesce: 'boolean',
     });
     const {
       latencyMs = 10,
@@ -94,6 +101,7 @@ export class SimulatedNetwork implements MemoryNetwork {
       idleTimeoutMs = Infinity,
     } = options;
     this.#runtime = runtime;
+    this.#coalesces = options.coalesce ?? false;
     this.#random = () => runtime.random();
     this.latencyMs = latencyMs;
     this.loss = loss;
@@ -286,9 +294,9 @@ export class SimulatedNetwork implements MemoryNetwork {
     }
     const unusedMs = this.#runtime.now() - Math.max(from.lastArrivalMs, from.other.lastArrivalMs);
     if (unusedMs >= this.idleTimeoutMs) from.isDropped = from.other.isDropped = true;
-    if (from.backlog === undefined && !this.#isLost(from, frame))
-      this.#depart(from, () => this.#arrive(from.other, frame));
-    else this.#holdBack(from, frame);
+    if (from.backlog !== undefined || this.#isLost(from, frame)) this.#holdBack(from, frame);
+    else if (this.#coalesces) this.#departTogether(from, frame);
+    else this.#depart(from, () => this.#arrive(from.other, frame));
     if (this.#atCut === 'hang-up' && frame !== undefined && this.#isCut(from))
       this.#depart(from.other, () => this.#arrive(from, undefined));
   };
@@ -352,6 +360,21 @@ export class SimulatedNetwork implements MemoryNetwork {
     const atMs = this.#runtime.now() + this.#drawLatency(this.#random, local.host, remote.host);
     if (atMs > from.lastArrivalMs) from.lastArrivalMs = atMs;
     return this.#runtime.setTimerAt(from.lastArrivalMs, arrive);
+  }
+
+  /** The frame joins the one before it if it would overtake that, or arrive with it. */
+  #departTogether(from: SimulatedWire, frame: Uint8Array | undefined): void {
+    const chunk = { frames: [frame], atMs: 0 };
+    const timer = this.#depart(from, () => {
+      if (from.lastChunk === chunk) from.lastChunk = undefined;
+      for (const each of chunk.frames) this.#arrive(from.other, each);
+    });
+    chunk.atMs = from.lastArrivalMs;
+    if (frame === undefined || from.lastChunk?.atMs !== chunk.atMs) from.lastChunk = chunk;
+    else {
+      timer.cancel();
+      from.lastChunk.frames.push(frame);
+    }
   }
 
   #isCut({ local, remote, isDropped }: SimulatedWire): boolean {

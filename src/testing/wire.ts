@@ -20,6 +20,8 @@ export class SimulatedWire implements Wire {
   readonly other: SimulatedWire;
   /** The arrival time of the last frame sent from this end. */
   lastArrivalMs = 0;
+  /** With `coalesce`: the last frames that were sent from this end, until they arrive. */
+  lastChunk: { readonly frames: (Uint8Array | undefined)[]; readonly atMs: number } | undefined;
   /** Whether the host has taken the connection. A paused process attaches its link later. */
   isAccepted = false;
   /** Whether nothing that this end sends arrives any more. */

@@ -10,10 +10,11 @@ export interface Conditions extends Partial<Record<Effect, string>> {
   readonly cuts?: DialFailure;
   readonly closedPorts?: DialFailure;
   readonly idleTimeoutMs?: number;
+  readonly coalesce?: boolean;
   readonly hasSecret?: boolean;
 }
 
-/** In half of the networks, an exited node looks like one that is cut off. A third drop idle links, and half encrypt. */
+/** In half of the networks, an exited node looks like one that is cut off. A third drop idle links, half encrypt, and half read frames in chunks. */
 export function conditionsOf(seed: number): Conditions {
   const choose = chooser(seed + 0.25e9);
   const cuts = choose(['silent', 'error', 'hang-up'] as const);
@@ -23,5 +24,6 @@ export function conditionsOf(seed: number): Conditions {
     ...(oneIn(choose, 3) && { idleTimeoutMs: 70_000 }),
     ...Object.fromEntries(effects.map((effect) => [effect, choose(Object.keys(faults[effect]))])),
     hasSecret: oneIn(choose, 2),
+    coalesce: oneIn(choose, 2),
   };
 }

@@ -115,9 +115,9 @@ export function historyOf(seed: number): FindHistory {
   return { ...history, steps: withOverlaps(history, steps) };
 }
 
-/** Only in a set with leases does one version of a host's elements exclude another. */
+/** An update ends the host's former version, unless the set only grows. */
 function withOverlaps({ seed, arbiter }: FindHistory, steps: FindHistory['steps']): FindHistory['steps'] {
-  if (kits[arbiter].rule !== 'set with leases') return steps;
+  if (kits[arbiter].rule === 'set') return steps;
   return [...steps, { index: 995, kind: 'update while read', seed: 1_000 * seed + 995 }];
 }
 

@@ -3,7 +3,7 @@
 import type { Contact, GivenContact } from '../../../src/index.ts';
 import { type Choose, some } from '../../support/choose.ts';
 import { workersOf } from './arbiters.ts';
-import { checkRegistered, checkRejection, find } from './checks.ts';
+import { type Asked, checkRegistered, checkRejection, find } from './checks.ts';
 import { BULK, names, type Operation } from './history.ts';
 import { FIRST_BATCH, isBatch, MAX_BATCHES } from './large-sets.ts';
 import { type Entry, isSet, SLACK_MS } from './model.ts';
@@ -272,20 +272,28 @@ export const operations: Record<Operation, Action> = {
       if (!(await completes(scene, registering(scene, choose, name, { base })(host)))) return;
   },
 
-  /** One of a name's hosts keeps updating it. Other nodes find it just before, so that their requests cross the announces. */
+  /**
+   * A host keeps updating a name, which has a second host if it is a set. Other nodes find it just before, so that their requests
+   * and the holders' checks cross the announces. They find it again once the update must have reached them.
+   */
   async 'update while read'(scene, choose) {
     const [name, nodes] = [choose(names), some(choose, scene.timeline.running, 4)];
     const [host, other] = nodes;
     if (host === undefined || other === undefined) return;
-    await completes(scene, registering(scene, choose, name)(other));
+    const findAtAll = async (asked: Asked, gapsMs: number[]) => {
+      for (const one of nodes.filter((node) => scene.timeline.running.includes(node))) {
+        void scene.call(one, `find ${name}`, () => find(scene, one, name, asked));
+        await scene.sleep(choose(gapsMs));
+      }
+    };
+    if (isSet(scene.kit.rule)) await completes(scene, registering(scene, choose, name)(other));
     for (let round = 0; round < 8; round++) {
       const update = registering(scene, choose, name);
-      const updating = scene.sleep(choose([0, 1, 3, 10])).then(() => update(host));
-      for (const one of nodes.filter((node) => scene.timeline.running.includes(node))) {
-        void scene.call(one, `find ${name}`, () => find(scene, one, name, { maxAgeMs: 5_000, agree: 2 }));
-        await scene.sleep(choose([0, 1, 3]));
-      }
+      const updating = scene.sleep(choose([0, 1, 3, 10, 15, 20, 30])).then(() => update(host));
+      await findAtAll({ maxAgeMs: choose([0, 5_000]), agree: 2 }, [0, 1, 3]);
       if (!(await completes(scene, updating))) return;
+      await scene.sleep(100);
+      await findAtAll({}, [0]);
     }
   },
 

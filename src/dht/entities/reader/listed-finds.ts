@@ -12,7 +12,6 @@ import type { Admission } from '../../arbitration/admission.ts';
 import type { Quarantine } from '../../kademlia/liveness/quarantine.ts';
 import { isIncompleteLookup } from '../../kademlia/lookup/lookup-runner.ts';
 import { type Copy, unconfirmedCopy, unlessGivenUp } from '../contacts/copy.ts';
-import { partsOf, withoutHostsOf } from '../contacts/parts.ts';
 import type { Finder } from './find.ts';
 import type { Lease } from './lease.ts';
 import type { ReadOptions } from './reads.ts';
@@ -163,17 +162,10 @@ export class ListedFinds {
     const isSet = contacts.values.isSet(copy);
     if (isSet && this.#isPartOfSet(listedContact))
       return this.#addListedElements(listedContact, copy.contact);
-    const withListedParts = contacts.values.isLeasedSet(copy) ? this.#addOtherHosts(copy) : undefined;
+    const withListedParts = contacts.values.isLeasedSet(copy) ? contacts.withListedHosts(copy) : undefined;
     if (withListedParts !== undefined) return withListedParts;
     const isIgnored = copy.silent === 'host' && !isSet;
     return isIgnored ? listedContact : arbitration.decide(listedContact, copy.contact);
-  }
-
-  /** Adds the listed parts of the hosts that a found set with leases lacks. `undefined` if either does not name its parts. */
-  #addOtherHosts(found: Copy): EncodedContact | undefined {
-    const { screening, values } = this.#deps.contacts;
-    const listed = partsOf(found) && screening.listedPartsOf(found.contact.id);
-    return listed && values.arbitrate([found, ...withoutHostsOf(found, listed)])?.contact;
   }
 
   /** The contact that an extension, such as the cluster, lists for the id. `undefined` if none is usable. */
