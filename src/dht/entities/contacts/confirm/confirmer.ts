@@ -154,12 +154,13 @@ class ConfirmationRound {
     if (confirmation.better !== undefined) this.#followReferral(confirmation.better);
   }
 
-  /** A holder may have two versions of a client-only host, from different relays. A set with leases must not merge both. */
+  /** An earlier part of the same host may have come through another relay, or from a cluster's list. A set must not merge both. */
   #addConfirmed(copy: HostCopy): void {
-    if (!hasOwnAddress(copy.contact) && this.#deps.arbitration.isLeasedSet(copy.contact))
+    const isEarlier = (other: Copy) =>
+      other.host === copy.host && other.stamp < copy.stamp && isSameHost(other, copy);
+    if (this.#deps.arbitration.isLeasedSet(copy.contact))
       for (const other of this.#candidates)
-        if (other.stamp < copy.stamp && isSameHost(other, copy) && !this.#pendingChecks.has(other))
-          this.#candidates.delete(other);
+        if (isEarlier(other) && !this.#pendingChecks.has(other)) this.#candidates.delete(other);
     this.#candidates.add(copy);
   }
 
