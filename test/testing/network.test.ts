@@ -49,6 +49,21 @@ class RawHosts {
 const lost = [{ code: 'LINK_LOST' }];
 
 describe('SimulatedNetwork', () => {
+  it('lets promises settle between two frames that arrive together, unless it coalesces them', async () => {
+    for (const coalesce of [false, true]) {
+      const hosts = new RawHosts({ coalesce });
+      const { near, atFar } = await hosts.pair();
+      const { frames } = atFar;
+      atFar.onFrame = (frame) => {
+        frames.push(new TextDecoder().decode(frame));
+        queueMicrotask(() => frames.push('settled'));
+      };
+      for (const text of ['a', 'b']) near.send(bytes(text));
+      await hosts.runtime.advance(100);
+      expect(frames.join()).to.equal(coalesce ? 'a,b,settled,settled' : 'a,settled,b,settled');
+    }
+  });
+
   describe('its latency', () => {
     it('applies once to a frame, and twice to a dial', async () => {
       const world = new RawHosts({ latencyMs: 25 });

@@ -111,6 +111,19 @@ describe('Alarms', () => {
       expect(events).to.deep.equal(['read', 'rung', 'read']);
     });
 
+    it('tell of a long stall before the timer has run, and of a short one not at all', async () => {
+      for (const lateMs of [400, 700]) {
+        const runtime = new VirtualRuntime();
+        const alarms = new Alarms(setLate(runtime, lateMs));
+        alarms.after(0, () => {});
+        await runtime.advance(lateMs - 50);
+        const noticedAt = lateMs > 500 ? runtime.now() : -Infinity;
+        expect(alarms.lastStallAt(runtime.now())).to.equal(noticedAt);
+        await runtime.advance(5_000);
+        expect(alarms.lastStallAt(runtime.now())).to.equal(noticedAt);
+      }
+    });
+
     it('ring even if the process stalls again', async () => {
       const { runtime, events } = setUpLate(700, 700);
       await runtime.advance(3_000);
