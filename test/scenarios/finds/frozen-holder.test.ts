@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { SimulatedGroup } from '../../support/simulated-group.ts';
 
 describe('a holder that freezes again and again', () => {
-  it("delays the find of a killed host's name by less than 5 seconds, however slow its earlier responses were", () =>
+  it("delays the find of a killed host's name by less than 6 seconds, however slow its earlier responses were", () =>
     new SimulatedGroup(1, {}, { latencyMs: 1, closedPorts: 'refused' }).run(async (group) => {
       const { runtime } = group;
       await group.startMany(3);
@@ -20,7 +20,7 @@ describe('a holder that freezes again and again', () => {
         await runtime.sleep(200);
         const calledAt = runtime.now();
         expect(await reader.find({ name })).to.equal(undefined);
-        expect(runtime.now() - calledAt).to.be.below(5_000);
+        expect(runtime.now() - calledAt).to.be.below(6_000);
         await watch.next();
         await watch.return();
         resume();

@@ -21,14 +21,16 @@ export class Stalls {
   readonly #deps: StallsDeps;
   #state: 'resting' | 'waking' | 'awake' = 'resting';
   #lastFindAt = 0;
+  #lastBeatAt: number;
   #sleptMs = 0;
   #wokeAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: StallsDeps) {
     this.#deps = deps;
+    this.#lastBeatAt = deps.options.runtime.now();
   }
 
-  /** Whether a rest has just ended, and the node has not read its input since. */
+  /** Whether a rest has just ended that could hide a stall, and the node has not read its input since. */
   get isWaking(): boolean {
     return this.#state === 'waking';
   }
@@ -37,7 +39,7 @@ export class Stalls {
   onFind(now: number): void {
     this.#lastFindAt = now;
     if (this.#state !== 'resting') return;
-    this.#state = 'waking';
+    this.#state = now - this.#lastBeatAt > LONG_STALL_MS ? 'waking' : 'awake';
     this.#deps.alarms.after(0, this.#beat);
     this.#checkForSleep();
   }
@@ -62,7 +64,8 @@ export class Stalls {
   readonly #beat = (): void => {
     const { alarms, options } = this.#deps;
     this.#checkForSleep();
-    const mayHaveCached = options.runtime.now() - this.#lastFindAt <= limits.lookupMs + limits.cacheMs;
+    this.#lastBeatAt = options.runtime.now();
+    const mayHaveCached = this.#lastBeatAt - this.#lastFindAt <= limits.lookupMs + limits.cacheMs;
     this.#state = mayHaveCached ? 'awake' : 'resting';
     if (mayHaveCached) alarms.after(LONG_STALL_MS, this.#beat);
   };
