@@ -1,7 +1,8 @@
 // Tells a find when the process has last stalled, or its machine has slept. Notices and announces from that time may still be waiting
 // in its sockets, or be lost.
 //
-// Invariant: no find rests on a result that was cached before a stall, or on a replica that its host has not confirmed since.
+// Invariant: after a stall that it has noticed, a node's own finds use no result that was cached before, and ask the host of a replica
+// again. That does not cover its responses to other nodes, a cluster's list, or a find that accepts any age.
 //
 // A stall shows as a late alarm. So for as long as a result can be cached, one is due twice a second. An idle node rests, and may miss
 // a stall of a few seconds. It has nothing cached then, and reads its input once before it looks at its replicas.
